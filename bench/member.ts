@@ -29,7 +29,7 @@ const LEADER_TERM = 2;
 
 type Hosted = { readonly member: Member<number>; readonly backend: MemoryBackend };
 
-function openMember(ids: readonly bigint[]): Hosted {
+function openData(ids: readonly bigint[]): Hosted {
   const backend = new MemoryBackend();
   const machine = openMachine(backend);
   const bootstrap = ids.map((id) => {
@@ -93,7 +93,7 @@ function leaderMicros(): number {
     return { kind: "propose", id, data: putOf(i, id), waiter: i } as const;
   });
   const seconds = medianSeconds(() => {
-    const hosted = openMember([1n]);
+    const hosted = openData([1n]);
     settle(hosted, 0, [{ kind: "campaign" }]);
     let answers = 0;
     for (let at = 0; at < PUTS; at += BATCH) answers += settle(hosted, at / 100, requests.slice(at, at + BATCH));
@@ -126,7 +126,7 @@ function followerMicros(): number {
     });
   };
   const seconds = medianSeconds(() => {
-    const hosted = openMember(ids);
+    const hosted = openData(ids);
     settle(hosted, 0, []);
     for (let at = 0; at < PUTS; at += BATCH) {
       settle(hosted, at / 100, [{ kind: "receive", message: messageAt(at) }]);

@@ -1,9 +1,8 @@
 /** metrics.md, from the expositions of programs in which every metric has a series. */
 import { NOT_STARTED, renderBackupMetrics } from "@quorate/backup";
 import { renderProxyMetrics } from "@quorate/proxy";
+import { busyMetrics, EVERY_SOURCE, FIGURES, renderMetrics } from "@quorate/server/testing";
 import { GrpcMetrics } from "@quorate/telemetry";
-import { renderMetrics } from "@quorate/server";
-import { busyMetrics, EVERY_SOURCE, FIGURES } from "@quorate/telemetry/testing";
 import { code, page, prose, table } from "./markdown.ts";
 
 const HEAD = ["name", "type", "labels", "help"];

@@ -35,7 +35,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   api: ["base", "proto", "mvcc", "machine", "member", "host"],
   control: ["base", "proto", "raft", "raftkit", "mvcc", "machine", "member", "host", "api"],
   flags: ["base", "proto", "tls"],
-  telemetry: ["base", "proto", "files", "control", "grpc", "flags"],
+  telemetry: ["base", "proto", "files", "grpc", "flags"],
   protojson: ["base", "proto"],
   decode: ["base", "proto"],
   http: ["base", "proto", "files", "protojson", "tls", "grpc", "flags", "telemetry"],
@@ -57,7 +57,6 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     "telemetry",
     "http",
   ],
-  inspect: ["base", "proto", "machine", "member", "host", "api", "control", "tls", "telemetry", "http", "fronts"],
   testkit: ["base", "proto", "raft", "tls", "rafthttp"],
   server: [
     "base",
@@ -80,10 +79,9 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     "http",
     "client",
     "fronts",
-    "inspect",
   ],
   proxy: ["base", "proto", "api", "client", "tls", "grpc", "flags", "telemetry", "http", "fronts"],
-  dashboard: ["base", "proto", "protojson", "decode", "raft", "flags", "client", "diagnosis"],
+  dashboard: ["base", "proto", "decode", "raft", "flags", "client", "diagnosis"],
   backup: ["base", "files", "proto", "mvcc", "control", "storage", "telemetry", "client"],
   cli: [
     "base",

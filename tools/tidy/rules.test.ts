@@ -200,6 +200,17 @@ describe("tools/tidy", () => {
     assert.deepEqual(findings({ "packages/storage/src/x.test.ts": `${long}${long}` }), []);
   });
 
+  it("keeps a folder to 40 source files, and data-dir apart from the rest of server", () => {
+    const folder = "packages/server/src/data-dir";
+    const found = (count, text, wanted) =>
+      findings(
+        Object.fromEntries(Array.from({ length: count }, (_, i) => [`${folder}/f${i}.ts`, HEADER + text])),
+      ).filter((line) => wanted.test(line)).length;
+    assert.deepEqual([found(40, "", /split this folder/), found(41, "", /split this folder/)], [0, 1]);
+    const imports = (path) => found(1, `import "${path}";\n`, /must not import the rest/);
+    assert.deepEqual([imports("./other.ts"), imports("../config/config.ts")], [0, 1]);
+  });
+
   it("finds a file that nothing but its test imports", () => {
     const dead = "packages/storage/src/dead.ts";
     const test = { "packages/storage/src/dead.test.ts": 'import "./dead.ts";\n' };

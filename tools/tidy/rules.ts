@@ -3,6 +3,7 @@
  * file headers, dead files. Each rule takes files and returns findings; nothing here reads the disk.
  */
 
+import { posix } from "node:path";
 import { dirname, join } from "node:path/posix";
 import { MAY_IMPORT, PURE_FOLDER, PURE_PACKAGES, TESTS_MAY_IMPORT } from "./layers.ts";
 import { importsOf, lineAt, type SourceFile } from "./source-file.ts";
@@ -15,10 +16,15 @@ const MAX_COMMENT_COLUMNS = 120;
 const NODE_FILE = /\/node-[^/]+\.ts$/;
 const NODE_GLOBAL = /\b(Buffer|NodeJS|process|setImmediate)\b|\.unref\(/;
 
+const MAX_FOLDER_FILES = 40;
+/** Raft's folder is flat like etcd's, and the walkthrough names its files. */
+const LARGE_FOLDERS = ["packages/raft/src", "packages/dashboard/src/keys"];
+
 /** All rules over all files. */
 export function checkFiles(files: readonly SourceFile[]): Finding[] {
   const perFile = files.flatMap((file) => [
     ...checkLayers(file),
+    ...checkDataDir(file),
     ...checkHost(file),
     ...checkNodePrefix(file),
     ...checkBanned(file),
@@ -27,7 +33,27 @@ export function checkFiles(files: readonly SourceFile[]): Finding[] {
     ...checkShape(file),
     ...checkCommentWidth(file),
   ]);
-  return [...perFile, ...checkDeadFiles(files)];
+  return [...perFile, ...checkDeadFiles(files), ...checkFolderSizes(files)];
+}
+
+function checkFolderSizes(files: readonly SourceFile[]): Finding[] {
+  const sources = files.filter(({ path }) => !path.endsWith(".test.ts"));
+  return [...Map.groupBy(sources, ({ path }) => posix.dirname(path))]
+    .filter(([folder, { length }]) => length > MAX_FOLDER_FILES && !LARGE_FOLDERS.includes(folder))
+    .map(([path]) => ({
+      path,
+      line: 1,
+      message: `split this folder: it has more than ${MAX_FOLDER_FILES} source files`,
+    }));
+}
+
+/** The files of a data directory must be readable without the rest of the server. */
+function checkDataDir(file: SourceFile): Finding[] {
+  const { path } = file;
+  if (!path.startsWith("packages/server/src/data-dir/") || isForTests(file)) return [];
+  return importsOf(file)
+    .filter(({ specifier }) => specifier.startsWith("../"))
+    .map(({ line }) => ({ path, line, message: "data-dir must not import the rest of server" }));
 }
 
 /** Imports go down the layers, and through a package's index only, or that of its folder `testing` in tests. */

@@ -1,6 +1,6 @@
 /**
- * The port through which a transport counts what a connection makes the process hold. `api/src/client-memory` implements
- * it, and has the rules.
+ * The port through which a transport counts what a connection makes the process hold. `api/src/client-memory`
+ * implements it, and has the rules.
  */
 
 /** The message for a call that was refused before it had any effect. Clients may repeat such a call. */

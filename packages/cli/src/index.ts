@@ -20,4 +20,3 @@ export { PROGRAMS } from "./dispatch.ts";
 export const PROGRAM_COMMANDS: readonly Command[] = [deploy, backup, ui];
 /** The help of the separate programs that parse their flags with `@quorate/flags`. */
 export const PROGRAM_HELPS: readonly Help[] = [RESTORE, STATUS, GATEWAY_START, PROXY_START, CHECK, EXPORT, AUDIT];
-export { isQuorate } from "./migrate/http-info.ts";

@@ -17,7 +17,7 @@ import { exitOnSignals, failOnUncaught, type ProcessHost, runToEnd } from "./lau
 import { backupPort } from "./node-backup-port.ts";
 
 const EXIT_FAILED = 1;
-const CALLER = "server/server-main.ts";
+const CALLER = "cli/server-main.ts";
 const WITHOUT_ARGUMENTS =
   "Starting one member, as etcd does. `quorate --help` lists the commands, and `quorate dev` runs a cluster to try.";
 

@@ -2,13 +2,12 @@
  * Extracts facts from a member's Status response and metrics. Quorate members report their own state over HTTP, but
  * etcd and older releases do not. For those members, this file derives the state from the facts. Does no I/O.
  */
+
 import { idFromHex, idToHex } from "@quorate/base";
 import type { Alarm, MemberStatus } from "@quorate/client";
+import { activeSeriesIn, gaugeIn, isQuorate, labelIn, quotaIn } from "./metrics-text.ts";
 import type { MemberState, Observations, RaftFacts } from "./observations.ts";
-import { activeSeriesIn, gaugeIn, labelIn, quotaIn } from "./metrics-text.ts";
-import { isQuorate } from "@quorate/cli";
-
-const MEMORY_LEVELS = ["ok", "high", "exhausted"] as const;
+import { MEMORY_LEVELS } from "./observations.ts";
 
 export type Identified = {
   readonly id: bigint;

@@ -1,8 +1,9 @@
 /** Turns the members' reports into the input of `diagnose`, for the dashboard, `status` and the simulator. */
+
 import { AlarmType, type ClusterReport, Contact, RaftRole, type ReportedMember } from "@quorate/proto";
 import type { MemberState, Observations, ObservedCertificate, RaftFacts } from "./observations.ts";
+import { MEMORY_LEVELS } from "./observations.ts";
 
-const MEMORY_LEVELS = ["ok", "high", "exhausted"] as const;
 const USES = ["server", "peer", "peer-client", "ca"] as const;
 
 export function observationsOf(cluster: ClusterReport): Observations {

@@ -21,3 +21,8 @@ export function activeSeriesIn(metrics: string, name: string): Record<string, st
 export function quotaIn(metrics: string): number | undefined {
   return gaugeIn(metrics, "etcd_server_quota_backend_bytes");
 }
+
+/** Only Quorate has metrics with this prefix. */
+export function isQuorate(metrics: string): boolean {
+  return /^quorate_/m.test(metrics);
+}

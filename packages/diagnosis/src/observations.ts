@@ -185,3 +185,6 @@ export function viewOf(witness: ObservedMember | undefined, member: ObservedMemb
 export function labelsOf(members: readonly ObservedMember[]): string {
   return members.map(labelOf).join(", ");
 }
+
+/** In the order of their numbers in the metrics. */
+export const MEMORY_LEVELS = ["ok", "high", "exhausted"] as const;

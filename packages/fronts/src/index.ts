@@ -5,20 +5,20 @@ export { heldConnections } from "./calls/node-held-connections.ts";
 export { originOf } from "./calls/origin.ts";
 export { clientEndpoints, clientHandlers, clientStreams, metricsHandlers, route } from "./endpoints/client-handlers.ts";
 export { dashboardHandler } from "./endpoints/dashboard-handler.ts";
-export type { HandledServer, HashedRevision, RaftStatus } from "./endpoints/handled-server.ts";
+export type { EndpointSource, HashedRevision, RaftStatus } from "./endpoints/handled-server.ts";
 export { type HealthDeps, healthResponse } from "./endpoints/health-handlers.ts";
 export {
   INSPECT_PATH,
-  leaseHandlersOf,
   peerHandlers,
   protobuf,
 } from "./endpoints/peer-handlers.ts";
+export { peerServerOf } from "./endpoints/peer-server.ts";
 export { repairingClientHandlers, repairingPeerHandlers } from "./endpoints/repairing-handlers.ts";
 export {
   type CallObserver,
   type CallTracing,
+  GrpcServices,
   ServiceRouter,
-  Services,
   silentObserver,
 } from "./grpc/grpc.ts";
 export { type GatewayMethods, JsonGateway } from "./json/json-gateway.ts";

@@ -5,17 +5,18 @@
  *
  *     open -> serve -> damage -> hand over, close -> repair -> open -> ...
  */
-import type { AuditLog } from "@quorate/api";
+
 import { assert } from "@quorate/base";
 import { denialAdvice } from "@quorate/files";
 import { createNodeDisk, hasWal } from "@quorate/storage";
 import { RecentWarnings } from "@quorate/telemetry";
 import { type OpenedAudit, openAudit } from "./audit/node-audit.ts";
 import type { Config } from "./config/config.ts";
+import type { ProcessContext } from "./context.ts";
 import { recordStart } from "./data-dir/node-forced-marker.ts";
 import { RepairJournal } from "./data-dir/node-repair-journal.ts";
 import { UncleanStops } from "./data-dir/node-unclean-stops.ts";
-import type { MemberServer } from "./member/node-member-server.ts";
+import type { NodeMember } from "./member/node-member-server.ts";
 import { dataDirOf } from "./member/node-options.ts";
 import { openServer } from "./node-server.ts";
 import { runRepair } from "./repair/node-repair.ts";
@@ -24,8 +25,6 @@ import type { RunningServer, ServerDeps, ServerEnd } from "./running-server.ts";
 import { Rejoin } from "./start/node-rejoin.ts";
 
 type Exit = "stop" | "abandon" | "kill";
-/** The warnings and the count of unclean stops outlive a repair. */
-type StartDeps = ServerDeps & { readonly warnings: RecentWarnings; readonly uncleanStops: UncleanStops };
 
 /**
  * Resolves once the ports are listening, after a repair if the start needs one.
@@ -34,11 +33,10 @@ type StartDeps = ServerDeps & { readonly warnings: RecentWarnings; readonly uncl
 export async function startServer(config: Config, given: ServerDeps): Promise<RunningServer> {
   const warnings = new RecentWarnings(() => performance.now());
   for (const { level, line, fields } of given.notices ?? []) if (level === "warn") warnings.add(level, line, fields);
-  const uncleanStops = new UncleanStops(dataDirOf(config));
-  const deps = { ...given, warnings, uncleanStops, logger: warnings.tap(given.logger) };
-  const audit = config.audit && (await openAudit(config.audit, config.name, deps.logger));
+  const logger = warnings.tap(given.logger);
+  const audit = config.audit && (await openAudit(config.audit, config.name, logger));
   try {
-    const server = new RepairingServer(config, deps, audit);
+    const server = new RepairingServer(config, { hooks: given, logger, warnings }, audit);
     await server.open();
     return server;
   } catch (error) {
@@ -58,7 +56,7 @@ function withDenialAdvice(error: unknown, config: Config): unknown {
 class RepairingServer implements RunningServer {
   readonly ready: Promise<void>;
   readonly ended: Promise<ServerEnd>;
-  readonly #deps: StartDeps & { readonly journal: RepairJournal; readonly audit: AuditLog | undefined };
+  readonly #context: ProcessContext;
   readonly #exiting = new AbortController();
   readonly #rejoin: Rejoin | undefined;
   #config: Config;
@@ -68,10 +66,23 @@ class RepairingServer implements RunningServer {
   #resolveReady: () => void = () => {};
   #resolveEnded: (end: ServerEnd) => void = () => {};
 
-  constructor(config: Config, deps: StartDeps, audit: OpenedAudit | undefined) {
+  constructor(
+    config: Config,
+    given: Pick<ProcessContext, "hooks" | "logger" | "warnings">,
+    audit: OpenedAudit | undefined,
+  ) {
+    const dir = dataDirOf(config);
     this.#config = config;
-    this.#deps = { ...deps, journal: new RepairJournal(dataDirOf(config)), audit: audit?.log };
-    if (config.join?.rejoinToken !== undefined) this.#rejoin = new Rejoin(dataDirOf(config), config.join, deps.logger);
+    this.#context = {
+      ...given,
+      dir,
+      uncleanStops: new UncleanStops(dir),
+      journal: new RepairJournal(dir),
+      audit: audit?.log,
+      onLeader: () => this.#rejoin?.sawLeader(),
+      beforeServing: (forcedIndex) => this.#recordStart(forcedIndex),
+    };
+    if (config.join?.rejoinToken !== undefined) this.#rejoin = new Rejoin(dir, config.join, given.logger);
     this.ready = new Promise((resolve) => {
       this.#resolveReady = resolve;
     });
@@ -81,7 +92,7 @@ class RepairingServer implements RunningServer {
     });
   }
 
-  get member(): MemberServer {
+  get member(): NodeMember {
     assert(this.#current !== undefined, "the server is open");
     return this.#current.member;
   }
@@ -99,7 +110,7 @@ class RepairingServer implements RunningServer {
   }
 
   async open(): Promise<void> {
-    const { pending } = this.#deps.journal.record;
+    const { pending } = this.#context.journal.record;
     await this.#open(pending && this.#mayRepair ? new RepairNeeded(pending) : undefined);
   }
 
@@ -109,8 +120,8 @@ class RepairingServer implements RunningServer {
     this.#isStartRecorded = true;
     // If --force-new-cluster was set but ignored, `planStart` has already recorded the start.
     if (forcedIndex !== undefined || !this.#config.forceNewCluster)
-      await recordStart(dataDirOf(this.#config), forcedIndex, this.#deps.logger);
-    if (forcedIndex !== undefined) this.#deps.audit?.recordOwn("Member.ForceNewCluster");
+      await recordStart(this.#context.dir, forcedIndex, this.#context.logger);
+    if (forcedIndex !== undefined) this.#context.audit?.recordOwn("Member.ForceNewCluster");
     // Force only once. Forcing again when the server reopens would remove the members that were added since.
     this.#config = { ...this.#config, forceNewCluster: false };
   }
@@ -134,13 +145,11 @@ class RepairingServer implements RunningServer {
    * @throws that error, or an error of the start, if a repair cannot fix it.
    */
   async #open(failure: unknown): Promise<void> {
-    const beforeServing = (forcedIndex: number | undefined): Promise<void> => this.#recordStart(forcedIndex);
-    const onLeader = (): void => this.#rejoin?.sawLeader();
     for (let error = failure; ;) {
       if (error !== undefined) await this.#repair(error);
       if (this.#exit !== undefined) return this.#resolveEnded({ kind: "stopped" });
       try {
-        return this.#follow(await openServer(this.#config, { ...this.#deps, beforeServing, onLeader }));
+        return this.#follow(await openServer(this.#config, this.#context));
       } catch (thrown) {
         error = thrown;
       }
@@ -148,12 +157,12 @@ class RepairingServer implements RunningServer {
   }
 
   async #repair(error: unknown): Promise<void> {
-    const request = repairRequestOf(error, dataDirOf(this.#config));
+    const request = repairRequestOf(error, this.#context.dir);
     if (request === undefined || !this.#mayRepair) throw error;
     if (this.#exit !== undefined) return;
-    this.#deps.onWaiting?.("waiting for a repair from a healthy member");
-    if (!(await runRepair(this.#config, request, { ...this.#deps, signal: this.#exiting.signal }))) throw error;
-    if (this.#exit === undefined) this.#deps.audit?.recordOwn("Member.Repair", { cause: request.cause });
+    this.#context.hooks.onWaiting?.("waiting for a repair from a healthy member");
+    if (!(await runRepair(this.#config, request, this.#context, this.#exiting.signal))) throw error;
+    if (this.#exit === undefined) this.#context.audit?.recordOwn("Member.Repair", { cause: request.cause });
   }
 
   #follow(server: RunningServer): void {

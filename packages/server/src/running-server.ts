@@ -2,7 +2,7 @@
 import type { Dialer } from "@quorate/rafthttp";
 import type { StructuredLogger } from "@quorate/telemetry";
 import type { Notice } from "./config/notice.ts";
-import type { MemberServer } from "./member/node-member-server.ts";
+import type { NodeMember } from "./member/node-member-server.ts";
 import type { BackupPort } from "./start/backup-port.ts";
 
 /** Why a server exited. */
@@ -20,7 +20,7 @@ export type RunningServer = {
   /** Stops as a crash would: sends nothing more and commits nothing. It still releases its threads and files. */
   readonly kill: () => void;
   /** The current member. It is stopped during a repair and replaced afterwards, so do not keep a reference. */
-  readonly member: MemberServer;
+  readonly member: NodeMember;
 };
 
 export type ServerDeps = {

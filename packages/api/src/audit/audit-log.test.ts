@@ -3,7 +3,7 @@ import { describe, it } from "node:test";
 import { StatusCode, silentLogger } from "@quorate/base";
 import type { OpOutcome } from "@quorate/machine";
 import { type Status, statusOf } from "../call/statuses.ts";
-import { Account } from "../call-record/account.ts";
+import { CallRecord } from "../call-record/account.ts";
 import { CANCELLED, OK } from "../call-record/accounted-call.ts";
 import type { Action, KeyOp } from "../call-record/action.ts";
 import { prefixRange } from "../call-record/action.ts";
@@ -18,12 +18,12 @@ import { type AuditRecord, formatAccount, MAX_KEY_BYTES, MAX_KEYS } from "./reco
 import { MAX_GROUPS, MAX_SINGLES } from "./repeats.ts";
 
 const put = (key: string): KeyOp => putOf(key, 1);
-const write = (op: KeyOp): Account => accountOf({ kind: "write", op });
-const read = (op: KeyOp): Account => accountOf({ kind: "read", op }, "KV.Range");
-const recordOf = (account: Account): AuditRecord => JSON.parse(`{${formatAccount(account, "ok", "")}`);
+const write = (op: KeyOp): CallRecord => accountOf({ kind: "write", op });
+const read = (op: KeyOp): CallRecord => accountOf({ kind: "read", op }, "KV.Range");
+const recordOf = (account: CallRecord): AuditRecord => JSON.parse(`{${formatAccount(account, "ok", "")}`);
 
-function accountOf(action: Action, method = "KV.Txn"): Account {
-  return Object.assign(new Account(method, undefined, action, 0, 0), { isAdmitted: true });
+function accountOf(action: Action, method = "KV.Txn"): CallRecord {
+  return Object.assign(new CallRecord(method, undefined, action, 0, 0), { isAdmitted: true });
 }
 
 /** An audit log whose sink and timer the test drives. */
@@ -48,7 +48,7 @@ class Lab {
   }
 
   /** Ends a call as AccountedCall does. */
-  async respond(account: Account = write(put("k"))): Promise<void> {
+  async respond(account: CallRecord = write(put("k"))): Promise<void> {
     if (this.log.record(account, OK)) this.log.whenWritten(account, (failure) => this.responses.push(failure));
     else this.responses.push(undefined);
   }
@@ -67,7 +67,13 @@ class Lab {
   }
 
   deny(key: string, address = "10.0.0.1", port = 1): void {
-    const account = new Account("KV.Range", { front: "grpc", address, port }, { kind: "read", op: getOf(key) }, 0, 0);
+    const account = new CallRecord(
+      "KV.Range",
+      { front: "grpc", address, port },
+      { kind: "read", op: getOf(key) },
+      0,
+      0,
+    );
     this.log.record(account, statusOf("InvalidAuthToken"));
   }
 
@@ -247,9 +253,9 @@ describe("api/audit/audit-log", () => {
       { action: "drop", prefixes: [prefixRange("/noise/")] },
       { action: "drop", users: new Set(["bot"]), methods: new Set(["KV.Txn"]) },
     ];
-    const revoking = (count: number): Account =>
+    const revoking = (count: number): CallRecord =>
       Object.assign(accountOf({ kind: "write" }), { revoked: { keys: ["/noise/a"], count } });
-    const cases: [Account, boolean][] = [
+    const cases: [CallRecord, boolean][] = [
       [write(put("/noise/a")), false],
       [write(put("/noise/not/a")), true],
       [write(txnOf([put("/noise/a")], [txnOf([deleteOf("/other")])])), true],

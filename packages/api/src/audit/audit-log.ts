@@ -7,7 +7,7 @@ import type { Waiter } from "@quorate/host";
 import type { Lessor } from "@quorate/machine";
 import type { OwnProposal } from "@quorate/member";
 import { type Status, statusOf } from "../call/statuses.ts";
-import type { Account, Origin } from "../call-record/account.ts";
+import type { CallRecord, Origin } from "../call-record/account.ts";
 import { OK } from "../call-record/accounted-call.ts";
 import type { Details } from "../call-record/action.ts";
 import type { Auditor } from "../call-record/ports.ts";
@@ -102,14 +102,14 @@ export class AuditLog implements Auditor {
    * With --audit-strict, refuses a change while the log is blocked or its queue is full. A change that the policy would
    * not record anyway is let through.
    */
-  refusal(account: Account): Status | undefined {
+  refusal(account: CallRecord): Status | undefined {
     const { isStrict } = this.#options;
     return isStrict && this.#isBehind && isChange(account) && isRecorded(this.#policy.rules, account, "ok")
       ? AUDIT_REFUSAL
       : undefined;
   }
 
-  record(account: Account, status: Status): boolean {
+  record(account: CallRecord, status: Status): boolean {
     const { isStrict } = this.#options;
     const outcome = outcomeOf(account, status);
     if (!this.#policy.decide(account, outcome)) {
@@ -133,7 +133,7 @@ export class AuditLog implements Auditor {
    * change gets an error if its record was not written. A login never gets that error, because clients must still be
    * able to read.
    */
-  whenWritten(account: Account, done: (failure: Status | undefined) => void): void {
+  whenWritten(account: CallRecord, done: (failure: Status | undefined) => void): void {
     const release: typeof done = isChange(account) ? done : () => done(undefined);
     if (this.#gap === undefined) this.#queue.hold(release);
     else release(this.#options.isStrict ? AUDIT_FAILURE : undefined);
@@ -200,7 +200,7 @@ export class AuditLog implements Auditor {
     return this.#queue.counts.isBlocked || this.#queue.size >= MAX_QUEUED;
   }
 
-  #recordFailure(account: Account, outcome: AuditOutcome, error: string): void {
+  #recordFailure(account: CallRecord, outcome: AuditOutcome, error: string): void {
     if (this.#phase === "finished" || this.#repeats.absorb(account, outcome, error)) return;
     if (this.#queue.size >= MAX_QUEUED) return this.#drop(1);
     const fields = formatAccount(account, outcome, error);

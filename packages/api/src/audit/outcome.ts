@@ -4,7 +4,7 @@
  */
 import { StatusCode } from "@quorate/base";
 import { type ServiceErrorCode, type Status, statusOf } from "../call/statuses.ts";
-import type { Account } from "../call-record/account.ts";
+import type { CallRecord } from "../call-record/account.ts";
 
 /**
  * `denied` means that auth rejected the request. `refused` means that a limit, an alarm, or a lack of space, memory or
@@ -66,7 +66,7 @@ const UNDECIDED = messagesOf([
   "ResponseTooLarge",
 ]);
 
-export function outcomeOf(account: Account, { code, message }: Status): AuditOutcome {
+export function outcomeOf(account: CallRecord, { code, message }: Status): AuditOutcome {
   if (code === StatusCode.OK) return "ok";
   const isCancelled = code === StatusCode.Canceled || code === StatusCode.DeadlineExceeded;
   if (account.isAdmitted && isChange(account) && (isCancelled || UNDECIDED.has(message))) return "unknown";
@@ -76,7 +76,7 @@ export function outcomeOf(account: Account, { code, message }: Status): AuditOut
   return isRefused ? "refused" : "failed";
 }
 
-export function isChange({ action }: Account): boolean {
+export function isChange({ action }: CallRecord): boolean {
   return action.kind === "write" || action.kind === "admin";
 }
 

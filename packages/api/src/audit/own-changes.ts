@@ -3,7 +3,7 @@ import { decodeUtf8, idToHex } from "@quorate/base";
 import { type Lessor, revokedKeys } from "@quorate/machine";
 import type { OwnProposal } from "@quorate/member";
 import { alarmActionName, alarmTypeName } from "@quorate/proto";
-import { Account, type Origin } from "../call-record/account.ts";
+import { CallRecord, type Origin } from "../call-record/account.ts";
 import { type Action, type Details, deleteAction, leaseText, txnAction } from "../call-record/action.ts";
 
 export const OWN_METHODS = [
@@ -28,12 +28,12 @@ export type Marker = "Audit.Start" | "Audit.Stop" | "Audit.Filtered" | "Audit.Re
 
 const MEMBER: Origin = { front: "member", address: "", port: 0 };
 
-export function ownAccount(method: OwnMethod | Marker, details?: Details, origin: Origin = MEMBER): Account {
+export function ownAccount(method: OwnMethod | Marker, details?: Details, origin: Origin = MEMBER): CallRecord {
   return accountOf(method, { kind: "admin", details }, origin);
 }
 
 /** Returns undefined for a proposal that is not audited, such as a lease checkpoint, which no client can see. */
-export function proposalAccount(proposal: OwnProposal, lessor: Lessor): Account | undefined {
+export function proposalAccount(proposal: OwnProposal, lessor: Lessor): CallRecord | undefined {
   if (proposal.kind === "proposeV2") {
     if (proposal.path !== "/0/version") return ownAccount("Member.Publish");
     return ownAccount("Member.SetClusterVersion", { version: decodeUtf8(proposal.value) ?? "" });
@@ -56,14 +56,14 @@ export function proposalAccount(proposal: OwnProposal, lessor: Lessor): Account 
  * Describes the expiry of a lease. It lists the keys that are attached to the lease now, in case the member never
  * learns which keys the revocation deleted.
  */
-function expiryAccount(id: bigint, lessor: Lessor): Account {
+function expiryAccount(id: bigint, lessor: Lessor): CallRecord {
   const account = accountOf("Member.ExpireLease", { kind: "write", details: { lease: leaseText(id) } });
   if (lessor.has(id)) account.revoked = revokedKeys(lessor.attachedTo(id));
   return account;
 }
 
-function accountOf(method: OwnMethod | Marker, action: Action, origin: Origin = MEMBER): Account {
-  const account = new Account(method, origin, action, 0, 0);
+function accountOf(method: OwnMethod | Marker, action: Action, origin: Origin = MEMBER): CallRecord {
+  const account = new CallRecord(method, origin, action, 0, 0);
   account.isAdmitted = true;
   return account;
 }

@@ -4,7 +4,7 @@
  * the log by also touching a key that the policy drops.
  */
 import { type KeyRange, OPEN_END } from "@quorate/mvcc";
-import type { Account } from "../call-record/account.ts";
+import type { CallRecord } from "../call-record/account.ts";
 import type { KeyOp } from "../call-record/action.ts";
 import { METHODS } from "../methods.ts";
 import type { AuditOutcome } from "./outcome.ts";
@@ -38,7 +38,7 @@ export class AuditPolicy {
    * Returns whether to record a finished request. Each rule counts the request at most once, even if the rule matches
    * several keys.
    */
-  decide(account: Account, outcome: AuditOutcome): boolean {
+  decide(account: CallRecord, outcome: AuditOutcome): boolean {
     this.#requests++;
     return isRecorded(this.rules, account, outcome, this.#count);
   }
@@ -56,7 +56,7 @@ export class AuditPolicy {
 
 export function isRecorded(
   rules: readonly AuditRule[],
-  account: Account,
+  account: CallRecord,
   outcome: AuditOutcome,
   onMatch?: (rule: AuditRule) => void,
 ): boolean {
@@ -98,7 +98,7 @@ function matchesKeys({ action, prefixes }: AuditRule, range: KeyRange | undefine
   return prefixes.some(({ from, to }) => from <= range.from && range.to <= to);
 }
 
-function rangesOf({ action, revoked }: Account): readonly KeyRange[] {
+function rangesOf({ action, revoked }: CallRecord): readonly KeyRange[] {
   if (revoked === undefined) return action.op === undefined ? [] : rangesOfOp(action.op);
   const known = revoked.keys.map((from) => ({ from, to: `${from}\0`, single: true }));
   return revoked.count > known.length ? [...known, ALL_KEYS] : known;

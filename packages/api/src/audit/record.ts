@@ -1,12 +1,12 @@
 /**
- * The format of an audit record: one line of JSON (docs/reference/audit.md). It is built from a request's `Account`,
+ * The format of an audit record: one line of JSON (docs/reference/audit.md). It is built from a request's `CallRecord`,
  * which holds no value, password or token. This code runs for every put, so for speed it builds the line by
  * concatenation.
  */
 import { bytesFromLatin1, latin1FromBytes } from "@quorate/base";
 import type { OpOutcome, RevokedKeys } from "@quorate/machine";
 import { type KeyRange, OPEN_END } from "@quorate/mvcc";
-import type { Account, Origin } from "../call-record/account.ts";
+import type { CallRecord, Origin } from "../call-record/account.ts";
 import { type Details, type KeyOp, type LeafOp, leaseText } from "../call-record/action.ts";
 import { keyToJson, utf8Of } from "./key-text.ts";
 import type { AuditOutcome } from "./outcome.ts";
@@ -66,7 +66,7 @@ export type AuditRecord = {
 };
 
 /** Formats the rest of a record's line after its time, ID and member, including the newline. */
-export function formatAccount(account: Account, outcome: AuditOutcome, error: string): string {
+export function formatAccount(account: CallRecord, outcome: AuditOutcome, error: string): string {
   const { origin, action, revision } = account;
   const caller = formatCaller(account, addressOf(origin));
   let line = `${caller},"method":"${account.method}","outcome":"${outcome}"`;
@@ -79,12 +79,12 @@ export function formatAccount(account: Account, outcome: AuditOutcome, error: st
   return `${line}}\n`;
 }
 
-export function formatCaller(account: Account, address: string): string {
+export function formatCaller(account: CallRecord, address: string): string {
   return `"user":${textToJson(userOf(account))},"address":"${address}","front":"${account.origin.front}"`;
 }
 
 /** Returns the caller's user name, or for a login the name that it claims. */
-export function userOf({ user, action }: Account): string {
+export function userOf({ user, action }: CallRecord): string {
   const name = action.kind === "login" ? action.details?.["name"] : undefined;
   return typeof name === "string" ? name : user;
 }

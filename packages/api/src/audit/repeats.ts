@@ -7,7 +7,7 @@
  * without a summary for that group.
  */
 import type { Cancel, Timers } from "@quorate/base";
-import type { Account } from "../call-record/account.ts";
+import type { CallRecord } from "../call-record/account.ts";
 import { leavesOf } from "../call-record/action.ts";
 import type { AuditOutcome } from "./outcome.ts";
 import { formatCaller, formatKeys, formatRange, textToJson } from "./record.ts";
@@ -50,7 +50,7 @@ export class Repeats {
    * Adds a failed call to a summary and returns true, or returns false if the call needs its own record. The size of
    * that record must then be passed to `charge`.
    */
-  absorb(account: Account, outcome: AuditOutcome, error: string): boolean {
+  absorb(account: CallRecord, outcome: AuditOutcome, error: string): boolean {
     const group = this.#groupOf(account, outcome);
     this.#schedule();
     if (group.singles++ < MAX_SINGLES && this.#singlesSize < MAX_SINGLES_SIZE) return false;
@@ -83,7 +83,7 @@ export class Repeats {
     });
   }
 
-  #groupOf(account: Account, outcome: AuditOutcome): Group {
+  #groupOf(account: CallRecord, outcome: AuditOutcome): Group {
     const call = `"method":"${account.method}","outcome":"${outcome}"`;
     const own = `${formatCaller(account, account.origin.address)},${call}`;
     const common = this.#groups.size < MAX_GROUPS || this.#groups.has(own) ? own : call;
@@ -105,7 +105,7 @@ class Summary {
     this.#error = error;
   }
 
-  add({ action }: Account, error: string): void {
+  add({ action }: CallRecord, error: string): void {
     this.calls++;
     if (error !== this.#error) this.#error = undefined;
     for (const { op, range } of leavesOf(action.op)) this.#addKey(`{"op":"${op}",${formatRange(range)}}`);

@@ -1,11 +1,11 @@
 /** Keeps unknown user names out of the audit log, because people type passwords where a name belongs. */
-import type { Account } from "../call-record/account.ts";
+import type { CallRecord } from "../call-record/account.ts";
 import type { AuditOutcome } from "./outcome.ts";
 
 const HIDDEN = "***";
 
 /** Masks the user name in a request's arguments, unless that user exists. */
-export function hideUnknownName(account: Account, outcome: AuditOutcome, isUser: (name: string) => boolean): void {
+export function hideUnknownName(account: CallRecord, outcome: AuditOutcome, isUser: (name: string) => boolean): void {
   const { kind, details } = account.action;
   const name = details?.["name"];
   if (typeof name !== "string" || name === "") return;

@@ -1,6 +1,6 @@
 /**
- * An `Account` is the record of one request, not a user account. It holds the request's sender, action and result. The
- * record is created before the admission checks, and is filled in as the call runs.
+ * A `CallRecord` holds one request's sender, action and result. It is created before the admission checks, and is
+ * filled in as the call runs.
  *
  * The audit log, the limits and the load counters read these records. The load counters only sample small requests. So
  * if the audit log and the limits are disabled, a small request outside the sample gets no record.
@@ -21,7 +21,7 @@ export type Origin = {
 
 const UNKNOWN_ORIGIN: Origin = { front: "grpc", address: "", port: 0 };
 
-export class Account {
+export class CallRecord {
   /** Such as "KV.Put". */
   readonly method: string;
   readonly origin: Origin;

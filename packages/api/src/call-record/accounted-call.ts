@@ -1,5 +1,5 @@
 /**
- * Wraps a call that has a single request, and records its result in an `Account`, which the audit log, the limits and
+ * Wraps a call that has a single request, and records its result in a `CallRecord`, which the audit log, the limits and
  * the load counters read. The wrapper sees the service's result even if the client has left, so a write is recorded
  * with its real result. A response stream may never end, so it is audited at its first response.
  */
@@ -8,7 +8,7 @@ import type { OpOutcome } from "@quorate/machine";
 import type { KeyRange } from "@quorate/mvcc";
 import type { Call } from "../call/call.ts";
 import type { Status } from "../call/statuses.ts";
-import type { Account } from "./account.ts";
+import type { CallRecord } from "./account.ts";
 import { type CallDeps, ForwardingCall } from "./forwarding-call.ts";
 
 export const OK: Status = { code: StatusCode.OK, message: "" };
@@ -19,7 +19,7 @@ export const CANCELLED: Status = { code: StatusCode.Canceled, message: "context 
 type Response = OpOutcome | { readonly kind?: undefined; readonly header?: { readonly revision: number } };
 
 export class AccountedCall<Req, Res> extends ForwardingCall<Req, Res> {
-  readonly account: Account;
+  readonly account: CallRecord;
   onMessage: undefined;
   onEnd: undefined;
   #onCancel: (() => void) | undefined = undefined;
@@ -28,7 +28,7 @@ export class AccountedCall<Req, Res> extends ForwardingCall<Req, Res> {
   /** True once the response is held back until its audit record is written. The service sees a finished call. */
   #isHeld = false;
 
-  constructor(inner: Call<Req, Res>, account: Account, deps: CallDeps<Res>) {
+  constructor(inner: Call<Req, Res>, account: CallRecord, deps: CallDeps<Res>) {
     super(inner, deps);
     this.account = account;
   }

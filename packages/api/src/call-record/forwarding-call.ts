@@ -3,7 +3,7 @@ import type { StatusCode, Timers } from "@quorate/base";
 import type { KeyRange } from "@quorate/mvcc";
 import type { Call, Client } from "../call/call.ts";
 import type { Holding } from "../client-memory/holding.ts";
-import type { Account } from "./account.ts";
+import type { CallRecord } from "./account.ts";
 import type { AccountUsers } from "./ports.ts";
 
 /** What the calls of one method share. */
@@ -18,7 +18,7 @@ const RECHECK_MS = 1_000;
 type Callback = (() => void) | undefined;
 
 export abstract class ForwardingCall<Req, Res> implements Call<Req, Res> {
-  abstract readonly account: Account | undefined;
+  abstract readonly account: CallRecord | undefined;
   abstract onMessage: ((request: Req) => void) | undefined;
   abstract onEnd: Callback;
   abstract onCancel: Callback;

@@ -1,11 +1,11 @@
 /**
- * The interfaces of the load counters, the limits and the audit log. Each receives an `Account`, the record of one
+ * The interfaces of the load counters, the limits and the audit log. Each receives a `CallRecord`, the record of one
  * request. No method may throw.
  */
 import type { Cancel } from "@quorate/base";
 import type { KeyRange } from "@quorate/mvcc";
 import type { Status } from "../call/statuses.ts";
-import type { Account } from "./account.ts";
+import type { CallRecord } from "./account.ts";
 
 export interface LoadMeter {
   /** Returns how many requests the next small request represents in the sample, or 0 if it is not counted. */
@@ -16,9 +16,9 @@ export interface LoadMeter {
    * Counts a response that was sent.
    * @param watched the watch's key range, if the response holds watch events.
    */
-  sent(account: Account, bytes: number, watched: KeyRange | undefined): void;
+  sent(account: CallRecord, bytes: number, watched: KeyRange | undefined): void;
   /** Called when a call has ended, or when a request of a stream was accepted or refused. */
-  ended(account: Account, status: Status): void;
+  ended(account: CallRecord, status: Status): void;
 }
 
 /** The points during a request's admission at which limits are checked. Their order is in gates/request-gates.ts. */
@@ -37,32 +37,32 @@ export type Admission = { readonly kind: "now" } | { readonly kind: "refused"; r
 export const ADMITTED: Admission = { kind: "now" };
 
 export interface Limiter {
-  admit(stage: LimitStage, account: Account): Admission;
+  admit(stage: LimitStage, account: CallRecord): Admission;
   /**
    * Counts a response against the rate limits. Returns the milliseconds for which a stream should wait before its next
    * one.
    * @param message the encoded response of a stream, or only its events if `watched` is set.
    */
-  sent(account: Account, bytes: number, watched: KeyRange | undefined, message?: Uint8Array): number;
+  sent(account: CallRecord, bytes: number, watched: KeyRange | undefined, message?: Uint8Array): number;
   /** Called when a call has ended, or when a request of a stream was accepted or refused. */
-  ended(account: Account, status: Status): void;
+  ended(account: CallRecord, status: Status): void;
   /** Called at shutdown. Refuses the delayed requests, and stops delaying new requests. */
   stop?(): void;
 }
 
 export interface Auditor {
   /** Returns the status with which the request must be refused, or undefined if it may be served. */
-  refusal(account: Account): Status | undefined;
+  refusal(account: CallRecord): Status | undefined;
   /** Called once for each request. Returns true if the response must wait for `whenWritten`. */
-  record(account: Account, status: Status): boolean;
+  record(account: CallRecord, status: Status): boolean;
   /**
    * Calls `release` when all records so far are written, or when the log stops waiting for them. If `release` receives
    * a failure, the client gets that failure instead of the response.
    */
-  whenWritten(account: Account, release: (failure: Status | undefined) => void): void;
+  whenWritten(account: CallRecord, release: (failure: Status | undefined) => void): void;
 }
 
-/** The features that read each request's `Account`. A field is undefined if its feature is disabled. */
+/** The features that read each request's `CallRecord`. A field is undefined if its feature is disabled. */
 export type AccountUsers = {
   readonly load?: LoadMeter | undefined;
   readonly limiter?: Limiter | undefined;

@@ -11,7 +11,7 @@
 import type { StatusCode } from "@quorate/base";
 import type { Caller } from "@quorate/host";
 import type { KeyRange } from "@quorate/mvcc";
-import type { Account, Origin } from "../call-record/account.ts";
+import type { CallRecord, Origin } from "../call-record/account.ts";
 import type { Holding } from "../client-memory/holding.ts";
 
 /** What a client presents to authenticate. */
@@ -58,7 +58,7 @@ export interface Call<Req, Res> {
   /** The sender of the call. Authentication replaces this object with a copy that has `caller` set. */
   client: Client;
   /** The request's record for the load counters, the limits and the audit log. It is unset if none of them needs it. */
-  readonly account?: Account | undefined;
+  readonly account?: CallRecord | undefined;
   /** What a call that may stay open counts in the budget of its client. The call releases it when it ends. */
   holding?: Holding | undefined;
   /** Makes the transport stop counting the call, because `holding` does. */

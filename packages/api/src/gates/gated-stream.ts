@@ -5,7 +5,7 @@
 import type { Cancel, StatusCode } from "@quorate/base";
 import type { Call, Client, GatedCall } from "../call/call.ts";
 import type { Status } from "../call/statuses.ts";
-import type { Account } from "../call-record/account.ts";
+import type { CallRecord } from "../call-record/account.ts";
 import { OK } from "../call-record/accounted-call.ts";
 import { type CallDeps, ForwardingCall } from "../call-record/forwarding-call.ts";
 import type { RequestGates } from "./request-gates.ts";
@@ -23,7 +23,7 @@ export class GatedStream<Req, Res> extends ForwardingCall<Req, Res> implements S
    * The record of a recently admitted request. The load counters and the limits charge the stream's responses to the
    * user in this record.
    */
-  account: Account | undefined = undefined;
+  account: CallRecord | undefined = undefined;
   onMessage: ((request: Req) => void) | undefined = undefined;
   onEnd: (() => void) | undefined = undefined;
   onCancel: (() => void) | undefined = undefined;
@@ -86,7 +86,7 @@ export class GatedStream<Req, Res> extends ForwardingCall<Req, Res> implements S
    * Some requests, such as a watch's cancellation, need no permission, so the gates do not identify their user. They
    * belong to the user of the stream's earlier requests.
    */
-  #admitted(account: Account): void {
+  #admitted(account: CallRecord): void {
     if (account.user === "" && this.account?.user) account.user = this.account.user;
     else this.account = account;
   }
@@ -96,7 +96,7 @@ export class GatedStream<Req, Res> extends ForwardingCall<Req, Res> implements S
     this.onMessage?.(request);
   }
 
-  #leaveGates(account: Account | undefined, status: Status): void {
+  #leaveGates(account: CallRecord | undefined, status: Status): void {
     this.#pending = undefined;
     if (account === undefined) return;
     this.deps.load?.ended(account, status);
@@ -114,7 +114,7 @@ export class GatedStream<Req, Res> extends ForwardingCall<Req, Res> implements S
 /** Presents one request of a stream as a separate call, so that the admission checks can pass or fail it alone. */
 export class PendingRequest implements GatedCall {
   client: GatedCall["client"];
-  readonly account: Account | undefined;
+  readonly account: CallRecord | undefined;
   onCancel: Cancel | undefined = undefined;
   readonly #stream: Pick<GatedCall, "isFinished">;
   /** Receives `OK` or the refusal. */
@@ -122,7 +122,7 @@ export class PendingRequest implements GatedCall {
 
   constructor(
     stream: Pick<GatedCall, "client" | "isFinished">,
-    account: Account | undefined,
+    account: CallRecord | undefined,
     done: (status: Status) => void,
   ) {
     this.client = stream.client;

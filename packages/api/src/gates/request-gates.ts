@@ -17,7 +17,7 @@
 import { StatusCode } from "@quorate/base";
 import { certificateNameOf, type GatedCall } from "../call/call.ts";
 import { failCall, type Status, statusOf } from "../call/statuses.ts";
-import { Account } from "../call-record/account.ts";
+import { CallRecord } from "../call-record/account.ts";
 import type { KeyOp } from "../call-record/action.ts";
 import type { AccountUsers, Delay, LimitStage } from "../call-record/ports.ts";
 import type { EtcdServer } from "../etcd-server.ts";
@@ -65,13 +65,13 @@ export class RequestGates<Req, C extends GatedCall> {
   /**
    * Creates the request's record for the audit log, limits and load counters, or returns undefined if none needs it.
    */
-  openAccount(request: Req, { client }: Pick<GatedCall, "client">): Account | undefined {
+  openAccount(request: Req, { client }: Pick<GatedCall, "client">): CallRecord | undefined {
     const { load, server, identities } = this.#deps;
     const { isSmall, isBatch, describe } = this.#needs;
     let weight = 0;
     if (load !== undefined) weight = isBatch?.(request) ? load.sampleBatch() : isSmall?.(request) ? load.sample() : 1;
     if (weight === 0 && !this.#accountsForAll) return undefined;
-    const account = new Account(this.#method.name, client.origin, describe(request), weight, server.now());
+    const account = new CallRecord(this.#method.name, client.origin, describe(request), weight, server.now());
     if (!identities.areAsked) account.user = certificateNameOf(client.credentials);
     return account;
   }

@@ -6,7 +6,6 @@ import { assert, Slab, unreachable } from "@quorate/base";
 import type { DeleteRangeOutcome, OpOutcome, PutOutcome, RangeOutcome, RowBatch, TxnOutcome } from "@quorate/machine";
 import { sizeNumber, Writer } from "@quorate/proto";
 import { HeaderEncoder, type HeaderSource } from "../call/header.ts";
-import { PartsWriter } from "./parts-writer.ts";
 
 /**
  * The size of the buffer from which short responses are allocated. They can share a buffer because they are sent at
@@ -267,4 +266,32 @@ function writeOpHeader(w: Writer, revision: number): void {
   w.number(1 + sizeNumber(revision));
   w.number(REVISION);
   w.number(revision);
+}
+
+/** Writes a message around the parts that hold its rows, without copying them. */
+class PartsWriter extends Writer {
+  readonly #parts: (Uint8Array | RowBatch)[] = [];
+  #start = 0;
+
+  /** @param length the size of the message, not counting the inserted parts. */
+  constructor(length: number) {
+    super(new Uint8Array(length));
+  }
+
+  /** Inserts parts at the current position. */
+  insert(parts: readonly (Uint8Array | RowBatch)[]): void {
+    this.#cut();
+    for (const part of parts) this.#parts.push(part);
+  }
+
+  /** The whole message in order. */
+  finish(): (Uint8Array | RowBatch)[] {
+    this.#cut();
+    return this.#parts;
+  }
+
+  #cut(): void {
+    if (this.pos > this.#start) this.#parts.push(this.bytes.subarray(this.#start, this.pos));
+    this.#start = this.pos;
+  }
 }

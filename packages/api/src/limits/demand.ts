@@ -1,6 +1,6 @@
 /** What the rate limits need to know of a request: who sent it, which keys it names, and its size. */
 import { contains, type KeyRange } from "@quorate/mvcc";
-import type { Account } from "../call-record/account.ts";
+import type { CallRecord } from "../call-record/account.ts";
 import { type ActionKind, type KeyOp, rangeOfPut } from "../call-record/action.ts";
 import { appended } from "./short-lists.ts";
 
@@ -31,10 +31,10 @@ export type Demand = {
 
 /**
  * Summarizes a request for the rate limits.
- * @param watched the watch's key range, when its events are being charged. All watches of a stream share one `Account`,
- * so the range cannot be taken from there.
+ * @param watched the watch's key range, when its events are being charged. All watches of a stream share one
+ * `CallRecord`, so the range cannot be taken from there.
  */
-export function demandOf({ user, origin, action }: Account, watched?: KeyRange): Demand {
+export function demandOf({ user, origin, action }: CallRecord, watched?: KeyRange): Demand {
   const demand: Demand = {
     user: action.kind === "login" ? "" : user,
     address: origin.address,

@@ -4,7 +4,7 @@
  */
 import type { KeyRange, RangeUsage } from "@quorate/mvcc";
 import type { Status } from "../call/statuses.ts";
-import type { Account } from "../call-record/account.ts";
+import type { CallRecord } from "../call-record/account.ts";
 import { ADMITTED, type Admission, type Limiter, type LimitStage } from "../call-record/ports.ts";
 import type { EtcdServer } from "../etcd-server.ts";
 import { Quotas } from "./quotas.ts";
@@ -79,18 +79,18 @@ export class Limits implements Limiter {
     });
   }
 
-  admit(stage: LimitStage, account: Account): Admission {
+  admit(stage: LimitStage, account: CallRecord): Admission {
     if (stage === "quota") return this.#quotas.admit(account);
     return account.action.isExempt ? ADMITTED : this.#rates.admit(stage, account);
   }
 
-  sent(account: Account, bytes: number, watched: KeyRange | undefined, message?: Uint8Array): number {
+  sent(account: CallRecord, bytes: number, watched: KeyRange | undefined, message?: Uint8Array): number {
     // Watch events count against the rates even if `account` is exempt. On a stream, `account` only describes a recent
     // request, which may happen to be an exempt progress request.
     return account.action.isExempt && watched === undefined ? 0 : this.#rates.sent(account, bytes, watched, message);
   }
 
-  ended(account: Account, status: Status): void {
+  ended(account: CallRecord, status: Status): void {
     this.#rates.ended(account, status);
     this.#quotas.release(account);
   }

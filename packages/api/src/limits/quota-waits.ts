@@ -6,7 +6,7 @@
  */
 import type { Cancel } from "@quorate/base";
 import { statusOf } from "../call/statuses.ts";
-import type { Account } from "../call-record/account.ts";
+import type { CallRecord } from "../call-record/account.ts";
 import type { Delay } from "../call-record/ports.ts";
 import type { EtcdServer } from "../etcd-server.ts";
 import { demandOf } from "./demand.ts";
@@ -18,7 +18,7 @@ import { MAX_DELAYED_BYTES, MAX_DELAYED_CALLS } from "./rates.ts";
  */
 const RULE_SHARE = 0.2;
 
-export type QuotaWaiter = { readonly account: Account; readonly delay: Delay };
+export type QuotaWaiter = { readonly account: CallRecord; readonly delay: Delay };
 
 export type QuotaWaitsHost = {
   /** Returns the serial number of the oldest write in flight, or Infinity. */
@@ -54,7 +54,7 @@ export class QuotaWaits {
    * Queues a write. Returns undefined if the queue is full.
    * @param serial must be greater than the serial numbers of all earlier writes.
    */
-  add(account: Account, rule: string, serial: number): Delay | undefined {
+  add(account: CallRecord, rule: string, serial: number): Delay | undefined {
     const size = this.#sizeByRule.get(rule) ?? { calls: 0, bytes: 0 };
     if (isFull(size, RULE_SHARE) || isFull({ calls: this.#waiters.size, bytes: this.#bytes }, 1)) return undefined;
     const { timers, limits } = this.#server;

@@ -9,7 +9,7 @@ import type { Cancel } from "@quorate/base";
 import type { RangeUsage, Store } from "@quorate/mvcc";
 import { stopOnDamage } from "../call/checks.ts";
 import { type Status, statusOf } from "../call/statuses.ts";
-import type { Account } from "../call-record/account.ts";
+import type { CallRecord } from "../call-record/account.ts";
 import { type KeyOp, rangeOfPut } from "../call-record/action.ts";
 import { ADMITTED, type Admission } from "../call-record/ports.ts";
 import type { EtcdServer } from "../etcd-server.ts";
@@ -44,14 +44,14 @@ export class Quotas {
   /** The store in which quota usage is being counted, or undefined if there are no quotas. */
   #store: Store | undefined = undefined;
   /** The writes that were admitted and have not finished, oldest first. */
-  readonly #inFlight = new Map<Account, InFlight>();
+  readonly #inFlight = new Map<CallRecord, InFlight>();
   #serial = 0;
   readonly #waits: QuotaWaits;
   /**
    * The Lock and Campaign calls that have reserved quota. Unlike other writes, they stay open after their key is
    * stored.
    */
-  readonly #entering = new Set<Account>();
+  readonly #entering = new Set<CallRecord>();
   #cancelCount: Cancel | undefined = undefined;
 
   constructor(server: EtcdServer, onLimited: OnLimited) {
@@ -102,7 +102,7 @@ export class Quotas {
   }
 
   /** Checks a write against the quotas. If it is admitted, its growth stays reserved until `release`. */
-  admit(account: Account): Admission {
+  admit(account: CallRecord): Admission {
     const { kind, op, isExempt } = account.action;
     if (this.#rules.length === 0 || kind !== "write") return ADMITTED;
     if (isExempt) this.#inFlight.set(account, { serial: ++this.#serial, reservations: [] });
@@ -120,7 +120,7 @@ export class Quotas {
     }
   }
 
-  release(account: Account): void {
+  release(account: CallRecord): void {
     const write = this.#inFlight.get(account);
     if (write === undefined) return;
     this.#inFlight.delete(account);
@@ -169,7 +169,12 @@ export class Quotas {
    * Reserves quota for the keys and bytes that a write adds, or returns the quota that the write exceeds.
    * @param joints set only for the second check, after the write has waited.
    */
-  #reserve(account: Account, op: KeyOp, rules: readonly QuotaRule[], joints: Joints | undefined): Excess | undefined {
+  #reserve(
+    account: CallRecord,
+    op: KeyOp,
+    rules: readonly QuotaRule[],
+    joints: Joints | undefined,
+  ): Excess | undefined {
     this.followStore();
     let reservations: Reservation[] = [];
     let mayFree = hasDeletion(op);
@@ -231,7 +236,7 @@ export class Quotas {
     return joint;
   }
 
-  #refusal(account: Account, { rule, maximum }: Excess): Status {
+  #refusal(account: CallRecord, { rule, maximum }: Excess): Status {
     this.#onLimited(rule, "over_quota", account);
     return overQuota(rule, maximum);
   }

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { MaintenanceService as Maintenance, newSnapshotRequest } from "@quorate/proto";
-import type { Account } from "../call-record/account.ts";
+import type { CallRecord } from "../call-record/account.ts";
 import { OK } from "../call-record/accounted-call.ts";
 import { type Action, prefixRange } from "../call-record/action.ts";
 import { MaintenanceService } from "../maintenance/maintenance-service.ts";
@@ -63,7 +63,7 @@ describe("api/limits/rates", () => {
 
   it("releases large reads one at a time, although their size is known only afterwards", () => {
     const lab = new LimitsLab(rule({ bytesPerSecond: 1_000 }));
-    const respond = (account: Account): void =>
+    const respond = (account: CallRecord): void =>
       void lab.timers.after(10, () => lab.limiter.sent(account, 5_000, undefined));
     const list = (): Sent => lab.send(reading(getOf("k*")), {}, respond);
     list();

@@ -7,7 +7,7 @@
  */
 import type { KeyRange } from "@quorate/mvcc";
 import { type Status, statusOf } from "../call/statuses.ts";
-import type { Account } from "../call-record/account.ts";
+import type { CallRecord } from "../call-record/account.ts";
 import { ADMITTED, type Admission, type Delay, type LimitStage } from "../call-record/ports.ts";
 import { Bucket, type Clock, type Queued } from "./bucket.ts";
 import { type Cost, type Demand, demandOf } from "./demand.ts";
@@ -21,7 +21,7 @@ export const MAX_DELAYED_BYTES: number = 256 * 1024 * 1024;
 
 const FAILED_LOGINS: readonly string[] = [statusOf("AuthFailed").message, statusOf("NoPasswordUser").message];
 
-export type OnLimited = (rule: LimitRule, outcome: LimitOutcome, account: Account) => void;
+export type OnLimited = (rule: LimitRule, outcome: LimitOutcome, account: CallRecord) => void;
 
 /**
  * Tokens that were taken from a bucket and may be given back. A read prepays its expected response size, and a login
@@ -30,7 +30,7 @@ export type OnLimited = (rule: LimitRule, outcome: LimitOutcome, account: Accoun
 type Advance = Due & { readonly calls: number; readonly bytes: number };
 
 type Waiter = Queued & {
-  readonly account: Account;
+  readonly account: CallRecord;
   readonly demand: Demand;
   readonly group: RateGroup;
   readonly delay: Delay;
@@ -52,7 +52,7 @@ export class Rates {
    * bucket, which releases them over several turns of the event loop.
    */
   readonly #released: Bucket;
-  readonly #advances = new WeakMap<Account, Advance[]>();
+  readonly #advances = new WeakMap<CallRecord, Advance[]>();
 
   constructor(clock: Clock, onLimited: OnLimited) {
     this.#clock = clock;
@@ -79,7 +79,7 @@ export class Rates {
     }
   }
 
-  admit(stage: Exclude<LimitStage, "quota">, account: Account): Admission {
+  admit(stage: Exclude<LimitStage, "quota">, account: CallRecord): Admission {
     const isLogin = account.action.kind === "login";
     if (isLogin && stage !== "general") return ADMITTED;
     const group = isLogin ? "login" : stage;
@@ -102,7 +102,7 @@ export class Rates {
    * Charges a response's bytes to the matching token buckets. Returns the milliseconds until all those buckets are out
    * of debt.
    */
-  sent(account: Account, bytes: number, watched: KeyRange | undefined, message?: Uint8Array): number {
+  sent(account: CallRecord, bytes: number, watched: KeyRange | undefined, message?: Uint8Array): number {
     const rules = this.#table.groups.bytes;
     if (rules.length === 0 || account.action.kind === "login") return 0;
     const demand = demandOf(account, watched);
@@ -133,7 +133,7 @@ export class Rates {
    * Refunds the tokens that a finished call has prepaid. A read gets its estimated bytes back if it sent no data. A
    * login gets its token back unless the credentials were rejected.
    */
-  ended(account: Account, status: Status): void {
+  ended(account: CallRecord, status: Status): void {
     const advances = this.#takeAdvances(account);
     if (advances === undefined || FAILED_LOGINS.includes(status.message)) return;
     for (const { bucket, cost, calls, bytes } of advances) {
@@ -152,7 +152,7 @@ export class Rates {
     return duesOf(this.#table.groups[group], demand).filter(({ rule }) => rule.isEnforced);
   }
 
-  #tallyOf({ outcome, method }: Account, watched: KeyRange | undefined, message: Uint8Array | undefined): KeyTally {
+  #tallyOf({ outcome, method }: CallRecord, watched: KeyRange | undefined, message: Uint8Array | undefined): KeyTally {
     const tally = new KeyTally(this.#table.bounds);
     if (outcome !== undefined) tally.addOutcome(outcome);
     else if (message !== undefined && watched !== undefined) tally.add("events", message);
@@ -160,12 +160,12 @@ export class Rates {
     return tally;
   }
 
-  #report(due: Due, account: Account): void {
+  #report(due: Due, account: CallRecord): void {
     if (due.bucket.delayMs(due.cost) > 0) this.#onLimited(due.rule, "delayed", account);
     else this.#pay(due, account);
   }
 
-  #pay(due: Due, account: Account): void {
+  #pay(due: Due, account: CallRecord): void {
     const { rule, bucket, cost } = due;
     const calls = account.action.kind === "login" ? 1 : 0;
     const bytes = rule.isEnforced ? bucket.advanceFor(cost) : 0;
@@ -174,7 +174,7 @@ export class Rates {
     this.#advances.set(account, [...(this.#advances.get(account) ?? []), { rule, bucket, cost, calls, bytes }]);
   }
 
-  #takeAdvances(account: Account): Advance[] | undefined {
+  #takeAdvances(account: CallRecord): Advance[] | undefined {
     const advances = this.#advances.get(account);
     if (advances !== undefined) this.#advances.delete(account);
     return advances;
@@ -184,7 +184,7 @@ export class Rates {
    * Delays or refuses a call. If the call has reached the `specific` rules, it has already paid the `general` rules.
    * Those tokens are refunded now, and are taken again when the call continues.
    */
-  #holdBack(account: Account, demand: Demand, arrivedIn: RateGroup, blocker: Due): Admission {
+  #holdBack(account: CallRecord, demand: Demand, arrivedIn: RateGroup, blocker: Due): Admission {
     if (arrivedIn === "specific") this.#refundGeneral(account, demand);
     const { rule, bucket: queue, cost } = blocker;
     const isFull = this.#waiters.size >= MAX_DELAYED_CALLS || this.#waitingBytes >= MAX_DELAYED_BYTES;
@@ -199,7 +199,7 @@ export class Rates {
     return delay;
   }
 
-  #refundGeneral(account: Account, demand: Demand): void {
+  #refundGeneral(account: CallRecord, demand: Demand): void {
     for (const { bucket, bytes } of this.#takeAdvances(account) ?? []) bucket.pay(0, -bytes);
     for (const { bucket, cost } of this.#enforcedDues("general", demand)) bucket.pay(-1, -cost.writtenBytes);
   }
@@ -225,7 +225,7 @@ export class Rates {
     this.#onLimited(due.rule, "delayed", waiter.account);
   }
 
-  #refusal(rule: LimitRule, account: Account): Status {
+  #refusal(rule: LimitRule, account: CallRecord): Status {
     this.#onLimited(rule, "queue_full", account);
     return queueFull(rule);
   }

@@ -6,7 +6,7 @@
 import type { KeyRange } from "@quorate/mvcc";
 import type { LoadName, LoadTable, MemberLoad } from "@quorate/proto";
 import { type Status, statusOf } from "../call/statuses.ts";
-import type { Account } from "../call-record/account.ts";
+import type { CallRecord } from "../call-record/account.ts";
 import { OK } from "../call-record/accounted-call.ts";
 import type { LoadMeter } from "../call-record/ports.ts";
 import { addCounts, CALLS, countsMessage, newCounts, READ, ROWS, WATCHED, WRITTEN } from "./counts.ts";
@@ -69,7 +69,7 @@ export class LoadCounters implements LoadMeter {
     return this.#batches.next();
   }
 
-  sent(account: Account, bytes: number, watched: KeyRange | undefined): void {
+  sent(account: CallRecord, bytes: number, watched: KeyRange | undefined): void {
     if (watched !== undefined) {
       const weight = bytes > SMALL_RESPONSE_BYTES ? 1 : this.#events.next();
       if (weight > 0) this.#addBytes(account, watched, WATCHED, bytes, weight);
@@ -83,7 +83,7 @@ export class LoadCounters implements LoadMeter {
     this.#addBytes(account, range, op?.op === "watch" ? WATCHED : READ, bytes, account.weight);
   }
 
-  ended(account: Account, status: Status): void {
+  ended(account: CallRecord, status: Status): void {
     const { weight } = account;
     if (weight === 0) return;
     const nowMs = this.#clock.now();
@@ -150,7 +150,7 @@ export class LoadCounters implements LoadMeter {
     return period;
   }
 
-  #addBytes(account: Account, range: KeyRange | undefined, measure: number, bytes: number, weight: number): void {
+  #addBytes(account: CallRecord, range: KeyRange | undefined, measure: number, bytes: number, weight: number): void {
     const period = this.#periodAt(this.#clock.now());
     this.#counts.fill(0)[measure] = bytes * weight;
     this.#addToClient(period, account, weight);
@@ -170,7 +170,7 @@ export class LoadCounters implements LoadMeter {
     }
   }
 
-  #addToClient(period: Period, account: Account, weight: number): void {
+  #addToClient(period: Period, account: CallRecord, weight: number): void {
     if (weight > 1) period.isSampled = true;
     addCounts(period.total, this.#counts);
     period.users.add(cut(account.user), this.#counts);
@@ -198,7 +198,7 @@ export class LoadCounters implements LoadMeter {
 
 function noteSlow(
   period: Period,
-  { method, user, origin, startedMs, bytesSent }: Account,
+  { method, user, origin, startedMs, bytesSent }: CallRecord,
   { shares, status, nowMs }: { readonly shares: readonly Share[]; readonly status: Status; readonly nowMs: number },
 ): void {
   const durationMs = Math.round(nowMs - startedMs);

@@ -1,7 +1,7 @@
 /** Divides the cost of a finished request among its keys. Only the branches of a transaction that ran have a share. */
 import type { OpOutcome } from "@quorate/machine";
 import type { KeyRange } from "@quorate/mvcc";
-import type { Account } from "../call-record/account.ts";
+import type { CallRecord } from "../call-record/account.ts";
 import { rowBytes } from "../call-record/accounted-call.ts";
 import { type KeyOp, type LeafOp, leavesOf } from "../call-record/action.ts";
 
@@ -23,7 +23,7 @@ export type Share = {
  * @param lacksSpace the request was refused for lack of space. Its puts then count as written, because an operator must
  * still be able to see who has filled that space.
  */
-export function sharesOf({ action: { op }, outcome, hasPutKey, rowsScanned }: Account, lacksSpace = false): Share[] {
+export function sharesOf({ action: { op }, outcome, hasPutKey, rowsScanned }: CallRecord, lacksSpace = false): Share[] {
   const shares: Share[] = [];
   if (op === undefined) return shares;
   if (outcome !== undefined) collect(op, outcome, shares);

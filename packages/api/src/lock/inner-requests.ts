@@ -17,7 +17,7 @@ import {
 } from "@quorate/proto";
 import { faultOf } from "../call/checks.ts";
 import type { ServiceErrorCode } from "../call/statuses.ts";
-import type { Account } from "../call-record/account.ts";
+import type { CallRecord } from "../call-record/account.ts";
 import type { EtcdServer, Settled } from "../etcd-server.ts";
 import { QuotaGate } from "../gates/quota-gate.ts";
 
@@ -59,7 +59,7 @@ export class InnerRequests {
    * Proposes a transaction whose success branch puts the key of a lock or election. Sets `account.hasPutKey` if that
    * branch ran.
    */
-  put(caller: Caller, txn: TxnRequest, account: Account | undefined, done: (answer: Answer<"txn">) => void): void {
+  put(caller: Caller, txn: TxnRequest, account: CallRecord | undefined, done: (answer: Answer<"txn">) => void): void {
     this.propose(caller, { kind: "txn", value: txn }, (answer) => {
       if (account !== undefined && answer.kind === "txn" && answer.succeeded) account.hasPutKey = true;
       done(answer);

@@ -1,6 +1,6 @@
 /** Limits on an in-memory member whose time passes only when a test says so. */
 import { bytesFromLatin1, type Timers } from "@quorate/base";
-import { Account } from "../call-record/account.ts";
+import { CallRecord } from "../call-record/account.ts";
 import type { Action, KeyOp } from "../call-record/action.ts";
 import { prefixRange } from "../call-record/action.ts";
 import type { LimitStage } from "../call-record/ports.ts";
@@ -14,7 +14,7 @@ type Timer = { readonly atMs: number; readonly wake: () => void };
 export type Sender = { readonly user?: string; readonly address?: string };
 
 /** A request and its `fate`: "now", "waits", the time of its release such as "at 100", or its refusal's message. */
-export type Sent = { readonly account: Account; fate: string; cancel: () => void };
+export type Sent = { readonly account: CallRecord; fate: string; cancel: () => void };
 
 export class LimitsLab extends WatchedMember {
   readonly pendingTimers: Set<Timer> = new Set<Timer>();
@@ -49,9 +49,9 @@ export class LimitsLab extends WatchedMember {
   }
 
   /** @param served is called when the request has passed the limits. */
-  send(action: Action, { user = "", address = "" }: Sender = {}, served?: (account: Account) => void): Sent {
+  send(action: Action, { user = "", address = "" }: Sender = {}, served?: (account: CallRecord) => void): Sent {
     const origin = { front: "grpc", address, port: 1 } as const;
-    const account = new Account("KV.Any", origin, action, 0, this.now());
+    const account = new CallRecord("KV.Any", origin, action, 0, this.now());
     account.user = user;
     const sent: Sent = { account, fate: "waits", cancel: () => {} };
     const pass = ([stage, ...later]: readonly LimitStage[], fate: string): void => {

@@ -9,7 +9,7 @@
 import type { Cancel } from "@quorate/base";
 import type { WatchStream } from "@quorate/mvcc";
 import { stopOnDamage } from "../call/checks.ts";
-import type { Account } from "../call-record/account.ts";
+import type { CallRecord } from "../call-record/account.ts";
 import type { EtcdServer } from "../etcd-server.ts";
 import { AccessSweep } from "./access-sweep.ts";
 
@@ -39,7 +39,7 @@ export interface PumpedStream {
 
 export type Backlog = {
   readonly stream: WatchStream;
-  readonly account: Account | undefined;
+  readonly account: CallRecord | undefined;
   /** Whether the stream's call accepts no more responses for now. */
   readonly isBlocked: boolean;
 };

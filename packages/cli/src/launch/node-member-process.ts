@@ -4,7 +4,7 @@ import type { RunningServer } from "@quorate/server";
 import { endBySignal, type NodeLog, StopSignals } from "@quorate/telemetry";
 
 const EXIT_FAILED = 1;
-const CALLER = "server/node-run.ts";
+const CALLER = "cli/launch/node-member-process.ts";
 
 /** The process's log and its exit function. `exit` is passed in because only main files may call `process.exit`. */
 export type ProcessHost = {

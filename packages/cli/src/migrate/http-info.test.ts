@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { clusterVersionIn, flagsIn, hasV2Keys, isQuorate, quotaIn } from "./http-info.ts";
+import { isQuorate, quotaIn } from "@quorate/diagnosis";
+import { clusterVersionIn, flagsIn, hasV2Keys } from "./http-info.ts";
 
 describe("cli/migrate/http-info", () => {
   it("reads what members report", () => {

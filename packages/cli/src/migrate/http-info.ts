@@ -1,21 +1,12 @@
 /** Parses the responses of a member's HTTP endpoints, for facts that gRPC does not report. */
 import { redactCommandLine } from "@quorate/flags";
 
-export { quotaIn } from "@quorate/diagnosis";
-
-/** Only Quorate has metrics with this prefix. */
-const OURS = /^quorate_/m;
 /** The number of words before the flags in a member's command line: `etcd`, or `node` and Quorate's script. */
 const PROGRAM_WORDS = { etcd: 1, quorate: 2 } as const;
 
 export function clusterVersionIn(versionBody: string): string | undefined {
   const version = fieldOf(versionBody, "etcdcluster");
   return typeof version === "string" ? version : undefined;
-}
-
-/** `metrics` is the body of /metrics. */
-export function isQuorate(metrics: string): boolean {
-  return OURS.test(metrics);
 }
 
 /** Reads the body of /debug/vars, and redacts the passwords that etcd shows there. */

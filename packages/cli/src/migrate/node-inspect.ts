@@ -1,6 +1,8 @@
 /** Inspects a cluster as a client: finds its members and queries them concurrently. It only logs in and reads. */
+
 import { idToHex } from "@quorate/base";
 import { type Credentials, resolveSrv } from "@quorate/client";
+import { isQuorate, quotaIn } from "@quorate/diagnosis";
 import { type MemberUrl, parseEndpoints, parseUrls } from "@quorate/flags";
 import {
   AuthService,
@@ -21,7 +23,7 @@ import {
 import type { AuthState, ClusterView, HttpInfo, MemberState, MemberView, Result } from "./cluster-view.ts";
 import type { CheckRequest, Connection, User } from "./command.ts";
 import { compareData } from "./compare-data.ts";
-import { clusterVersionIn, flagsIn, hasV2Keys, isQuorate, quotaIn } from "./http-info.ts";
+import { clusterVersionIn, flagsIn, hasV2Keys } from "./http-info.ts";
 import { MemberClient } from "./node-member-client.ts";
 
 const ANONYMOUS: Credentials = { kind: "none" };

@@ -4,6 +4,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it, type TestContext } from "node:test";
 import { startBackup } from "@quorate/backup";
+import { gaugeIn } from "@quorate/diagnosis";
 import {
   ETCD_RELEASES,
   LabCluster,
@@ -17,7 +18,6 @@ import {
 import { ClusterService } from "@quorate/proto";
 import { startMember } from "@quorate/server";
 import { request, until } from "@quorate/testkit";
-import { gaugeIn } from "@quorate/diagnosis";
 import { Ctl } from "../testing/node-ctl.ts";
 
 async function withReplica(t: TestContext) {

@@ -23,7 +23,7 @@ import {
 } from "@quorate/http";
 import { encodeReportedMember } from "@quorate/proto";
 import { EXPOSITION_CONTENT_TYPE } from "@quorate/telemetry";
-import type { HandledServer, RaftStatus } from "./handled-server.ts";
+import type { EndpointSource, RaftStatus } from "./handled-server.ts";
 import { type HealthDeps, healthHandlers } from "./health-handlers.ts";
 import { loggingV2Calls } from "./v2-log.ts";
 
@@ -162,7 +162,7 @@ const UNDECIDED = "not_decided";
  * response has a `disk` field only while disk space is low.
  */
 export function versionHandler(
-  server: Pick<HandledServer, "serverVersion" | "clusterVersion" | "storageVersion" | "shortDisk">,
+  server: Pick<EndpointSource, "serverVersion" | "clusterVersion" | "storageVersion" | "shortDisk">,
 ): Handler {
   return getOnly((_request, respond) => {
     const storage = server.storageVersion();
@@ -180,7 +180,7 @@ export function versionHandler(
  * Serves the member's state report. No login is required: the report must be available when the cluster cannot commit,
  * and logins fail in that state.
  */
-function stateHandler(server: HandledServer): Handler {
+function stateHandler(server: EndpointSource): Handler {
   return getOnly((_request, respond) => {
     const state = server.ownState?.();
     if (state === undefined) return respond(notFound());
@@ -189,7 +189,7 @@ function stateHandler(server: HandledServer): Handler {
 }
 
 /** /debug/vars: the variables of Go's expvar that have an equivalent here. */
-function debugVarsHandler(server: HandledServer): Handler {
+function debugVarsHandler(server: EndpointSource): Handler {
   return getOnly((_request, respond) => {
     const cmdline = `[${redactCommandLine(server.commandLine).map(jsonString).join(",")}]`;
     respond({

@@ -62,7 +62,7 @@ export type RaftStatus = {
   readonly leadTransferee: bigint;
 };
 
-export interface HandledServer {
+export interface EndpointSource {
   readonly clusterId: bigint;
   /** The etcd version that the server advertises, as N.N.N. */
   readonly serverVersion: string;

@@ -18,10 +18,9 @@ import {
   encodeLeaseKeepAliveRequest,
 } from "@quorate/proto";
 import { PeerAckTracker } from "@quorate/raftkit";
-import { Metrics } from "@quorate/server";
 import { listenOnLoopback, type Reply, request, skipWithoutEtcd } from "@quorate/testkit";
 import { type AccessRules, clientHandlers, metricsHandlers, route } from "./client-handlers.ts";
-import type { HandledServer } from "./handled-server.ts";
+import type { EndpointSource } from "./handled-server.ts";
 import { parseHashRequest, peerHandlers } from "./peer-handlers.ts";
 
 const ID = 17010963214147749224n;
@@ -30,7 +29,7 @@ const LEASE = 0x05694547b6ebd110n;
 const ANYBODY: AccessRules = { hostWhitelist: [], corsOrigins: ["*"] };
 
 /** An in-memory server that is healthy unless a test overrides it. */
-function serverWith(changes: Partial<HandledServer> = {}): HandledServer {
+function serverWith(changes: Partial<EndpointSource> = {}): EndpointSource {
   return {
     clusterId: 0xdfd396ec7b4c7b9en,
     serverVersion: "3.5.30",
@@ -110,9 +109,13 @@ function headerOf({ headers }: HandlerResponse, name: string): string | undefine
   return headers.find(([candidate]) => candidate.toLowerCase() === name)?.[1];
 }
 
-const onClient = (changes: Partial<HandledServer> = {}, rules = ANYBODY, logger: Logger = silentLogger): Handler =>
-  clientHandlers({ server: serverWith(changes), metrics: new Metrics({ isExtensive: false }), logger }, rules);
-const onPeer = (changes: Partial<HandledServer> = {}): Handler => peerHandlers(serverWith(changes));
+const newCounters = () => ({
+  health: { successes: 0, failures: 0, checks: { count() {} } },
+  scrape: { successes: 0, failures: 0, inFlight: 0 },
+});
+const onClient = (changes: Partial<EndpointSource> = {}, rules = ANYBODY, logger: Logger = silentLogger): Handler =>
+  clientHandlers({ server: serverWith(changes), metrics: newCounters(), logger }, rules);
+const onPeer = (changes: Partial<EndpointSource> = {}): Handler => peerHandlers(serverWith(changes));
 
 describe("fronts/client-handlers", () => {
   it("serves /version, also before the cluster version is decided", () => {
@@ -130,7 +133,7 @@ describe("fronts/client-handlers", () => {
       { memberId: LEARNER, alarm: "CORRUPT" },
     ];
     const hasLeader = () => false;
-    const cases: readonly [Partial<HandledServer>, string, string | undefined][] = [
+    const cases: readonly [Partial<EndpointSource>, string, string | undefined][] = [
       [{}, "/health", undefined],
       [{ alarms, hasLeader }, "/health", "ALARM NOSPACE"],
       [{ alarms, hasLeader }, "/health?exclude=nospace", "ALARM NOSPACE"],
@@ -161,7 +164,7 @@ describe("fronts/client-handlers", () => {
   });
 
   it("counts the results of /health and of the checks, and logs failures", () => {
-    const metrics = new Metrics({ isExtensive: false });
+    const metrics = newCounters();
     const lines: string[] = [];
     const logger = {
       ...silentLogger,
@@ -178,9 +181,9 @@ describe("fronts/client-handlers", () => {
   it("lists the checks of /livez and /readyz if verbose is set or one fails", () => {
     const corrupt = { alarms: () => [{ memberId: ID, alarm: "CORRUPT" }] };
     const full = { alarms: () => [{ memberId: ID, alarm: "NOSPACE" }] };
-    const late: Partial<HandledServer> = { linearizableRead: (done) => done("Timeout") };
+    const late: Partial<EndpointSource> = { linearizableRead: (done) => done("Timeout") };
     const good = "[+]data_corruption ok\n[+]serializable_read ok\n[+]linearizable_read ok\n[+]non_learner ok\nok\n";
-    const cases: readonly [Partial<HandledServer>, string, number, string][] = [
+    const cases: readonly [Partial<EndpointSource>, string, number, string][] = [
       [{}, "/livez", 200, "ok\n"],
       [late, "/livez", 200, "ok\n"],
       [{}, "/livez?verbose", 200, "[+]serializable_read ok\nok\n"],
@@ -254,7 +257,7 @@ describe("fronts/client-handlers", () => {
     }
     const onMetricsPort = metricsHandlers({
       server: serverWith(),
-      metrics: new Metrics({ isExtensive: false }),
+      metrics: newCounters(),
       logger: silentLogger,
     });
     for (const path of ["/health", "/livez", "/readyz/non_learner", "/metrics"])
@@ -275,7 +278,7 @@ describe("fronts/client-handlers", () => {
   });
 
   it("answers a scrape that fails with 500, and counts it", () => {
-    const metrics = new Metrics({ isExtensive: false });
+    const metrics = newCounters();
     const server = serverWith({
       metricsText: () => {
         throw new Error("no figures");
@@ -534,7 +537,7 @@ describe("fronts/handlers beside a live etcd", () => {
       return listenOnLoopback(server);
     };
     const server = await sameAs(etcd);
-    const deps = { server, metrics: new Metrics({ isExtensive: false }), logger: silentLogger };
+    const deps = { server, metrics: newCounters(), logger: silentLogger };
     const ours = {
       client: await listen(clientHandlers(deps, ANYBODY)),
       metrics: await listen(metricsHandlers(deps)),
@@ -570,7 +573,7 @@ describe("fronts/handlers beside a live etcd", () => {
   }
 
   /** The in-memory server, with the IDs and the hash of the live one. */
-  async function sameAs(etcd: LiveEtcd): Promise<HandledServer> {
+  async function sameAs(etcd: LiveEtcd): Promise<EndpointSource> {
     const members = await request(etcd.peerPort, "GET", "/members");
     const hash = await send(etcd.peerPort, "GET", "/members/hashkv", "{}");
     const url = (port: number): string[] => [`http://127.0.0.1:${port}`];

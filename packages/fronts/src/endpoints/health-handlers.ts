@@ -7,14 +7,23 @@
 import { statusOf } from "@quorate/api";
 import type { Logger } from "@quorate/base";
 import { getOnly, type Handler, type HandlerResponse, jsonString, plainText, textLine } from "@quorate/http";
-import type { Metrics } from "@quorate/server";
-import { failureText, type HandledServer } from "./handled-server.ts";
+import { type EndpointSource, failureText } from "./handled-server.ts";
 
-export type HealthDeps = { readonly server: HandledServer; readonly metrics: Metrics; readonly logger: Logger };
+/** The counters that the handlers raise. */
+type Counters = {
+  readonly health: {
+    successes: number;
+    failures: number;
+    readonly checks: { count(kind: string, name: string, isGood: boolean): void };
+  };
+  readonly scrape: { successes: number; failures: number; inFlight: number };
+};
+
+export type HealthDeps = { readonly server: EndpointSource; readonly metrics: Counters; readonly logger: Logger };
 
 type Check = {
   readonly name: string;
-  readonly run: (server: HandledServer, done: (reason: string | undefined) => void) => void;
+  readonly run: (server: EndpointSource, done: (reason: string | undefined) => void) => void;
 };
 
 const SERIALIZABLE_READ: Check = {
@@ -115,7 +124,7 @@ export function healthResponse(reason: string): HandlerResponse {
 }
 
 /** The first alarm that the caller did not exclude. */
-function activeAlarm(server: HandledServer, excluded: readonly string[]): string | undefined {
+function activeAlarm(server: EndpointSource, excluded: readonly string[]): string | undefined {
   const found = server.alarms().find(({ alarm }) => !excluded.includes(alarm));
   if (found === undefined) return undefined;
   return found.alarm === "NOSPACE" || found.alarm === "CORRUPT" ? `ALARM ${found.alarm}` : "ALARM UNKNOWN";

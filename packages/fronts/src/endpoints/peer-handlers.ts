@@ -37,8 +37,8 @@ import {
 import { formatProgressReport } from "@quorate/raftkit";
 import { route, versionHandler } from "./client-handlers.ts";
 import {
+  type EndpointSource,
   failureText,
-  type HandledServer,
   type HashedRevision,
   type LeaseFailure,
   type TimeToLiveResult,
@@ -51,8 +51,8 @@ const UNREADABLE = "error unmarshalling request";
 const MAX_INT64 = 2 ** 63;
 
 /** What these handlers need from the server. */
-export type PeerHandledServer = Pick<
-  HandledServer,
+export type PeerEndpointSource = Pick<
+  EndpointSource,
   | "clusterId"
   | "serverVersion"
   | "clusterVersion"
@@ -74,7 +74,7 @@ export type PeerHandledServer = Pick<
   | "downgradeEnabled"
 >;
 
-export function peerHandlers(server: PeerHandledServer): Handler {
+export function peerHandlers(server: PeerEndpointSource): Handler {
   const handlers = route(
     new Map<string, Handler>([
       ["/version", versionHandler(server)],
@@ -111,28 +111,28 @@ export function peerHandlers(server: PeerHandledServer): Handler {
   };
 }
 
-function clusterHeader({ clusterId }: PeerHandledServer): Header {
+function clusterHeader({ clusterId }: PeerEndpointSource): Header {
   return ["X-Etcd-Cluster-Id", idToHex(clusterId)];
 }
 
-function isOfOtherCluster({ clusterId }: PeerHandledServer, request: HandlerRequest): boolean {
+function isOfOtherCluster({ clusterId }: PeerEndpointSource, request: HandlerRequest): boolean {
   const cluster = request.header("x-etcd-cluster-id");
   return cluster !== undefined && cluster !== idToHex(clusterId);
 }
 
 /** Formats the members as a JSON array. JSON.stringify is not used, because it cannot write the 64-bit IDs. */
-function formatMembers(server: PeerHandledServer): string {
+function formatMembers(server: PeerEndpointSource): string {
   return `[${server
     .members()
     .map((member) => formatMember(member))
     .join(",")}]\n`;
 }
 
-function membersHandler(server: PeerHandledServer): Handler {
+function membersHandler(server: PeerEndpointSource): Handler {
   return getOnly((_request, respond) => respond(json(200, formatMembers(server), [clusterHeader(server)])));
 }
 
-function promoteHandler(server: PeerHandledServer): Handler {
+function promoteHandler(server: PeerEndpointSource): Handler {
   return (request, respond) => {
     if (request.method !== "POST") return respond(methodNotAllowed("POST"));
     const headers = [clusterHeader(server)];
@@ -159,7 +159,7 @@ function promoteHandler(server: PeerHandledServer): Handler {
  * Tells a starting peer what that peer had acknowledged to this member. The peer compares the report with its own log
  * to detect lost data. etcd has no such endpoint.
  */
-function progressReportHandler(server: PeerHandledServer): Handler {
+function progressReportHandler(server: PeerEndpointSource): Handler {
   return getOnly((request, respond) => {
     const headers = [clusterHeader(server)];
     const id = idFromHex(request.path.slice(PROGRESS_REPORT_PATH.length));
@@ -174,7 +174,7 @@ function parseDecimalId(text: string): bigint | undefined {
   return id > UINT64_MAX ? undefined : id;
 }
 
-function hashKvHandler(server: PeerHandledServer): Handler {
+function hashKvHandler(server: PeerEndpointSource): Handler {
   return getOnly((request, respond) => {
     if (isOfOtherCluster(server, request)) return respond(textLine(412, "cluster ID mismatch"));
     const revision = parseHashRequest(request.body);
@@ -221,7 +221,7 @@ function formatHash({ revision, hash, compactRevision, hashRevision }: HashedRev
 }
 
 /** Serves a keep-alive that a follower forwards. */
-function leasesHandler(server: PeerHandledServer): Handler {
+function leasesHandler(server: PeerEndpointSource): Handler {
   return (request, respond) => {
     if (request.method !== "POST") return respond(methodNotAllowed("POST"));
     const message = decoded(decodeLeaseKeepAliveRequest, request.body);
@@ -238,7 +238,7 @@ function leasesHandler(server: PeerHandledServer): Handler {
  * Serves a batch of keep-alives. It must never respond with 404, because a follower would conclude that batches are
  * unsupported, and send its keep-alives one by one.
  */
-function leaseBatchHandler(server: PeerHandledServer): Handler {
+function leaseBatchHandler(server: PeerEndpointSource): Handler {
   return (request, respond) => {
     if (request.method !== "POST") return respond(methodNotAllowed("POST"));
     if (isOfOtherCluster(server, request)) return respond(textLine(412, "cluster ID mismatch"));
@@ -249,7 +249,7 @@ function leaseBatchHandler(server: PeerHandledServer): Handler {
 }
 
 /** Serves a TimeToLive request that a follower forwards. */
-function leasesInternalHandler(server: PeerHandledServer): Handler {
+function leasesInternalHandler(server: PeerEndpointSource): Handler {
   return (request, respond) => {
     if (request.method !== "POST") return respond(methodNotAllowed("POST"));
     const message = decoded(decodeLeaseInternalRequest, request.body)?.leaseTimeToLiveRequest;
@@ -277,7 +277,7 @@ function leaseFailure({ kind }: LeaseFailure, demotedStatus: number): HandlerRes
   }
 }
 
-function downgradeHandler(server: PeerHandledServer): Handler {
+function downgradeHandler(server: PeerEndpointSource): Handler {
   return getOnly((_request, respond) => {
     const headers = [clusterHeader(server)];
     server.downgradeEnabled((result) => {
@@ -305,7 +305,7 @@ function decoded<T>(decode: (bytes: Uint8Array) => T, body: Uint8Array): T | und
 /** Implements the peer port's lease endpoints with the member's `LeaseKeeper`. */
 export function leaseHandlersOf(
   keeper: LeaseKeeper,
-): Pick<HandledServer, "renewLease" | "renewLeases" | "leaseTimeToLive"> {
+): Pick<EndpointSource, "renewLease" | "renewLeases" | "leaseTimeToLive"> {
   return {
     renewLease: (id, done) =>
       keeper.renew(id, (result) =>

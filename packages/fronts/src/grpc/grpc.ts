@@ -12,7 +12,7 @@ import {
   MethodRegistry,
   type OnCallFailed,
   type ServedMethod,
-  Services as ServicesOfApi,
+  Services,
   type ServicesDeps as ServicesOfApiDeps,
 } from "@quorate/api";
 import { fail } from "@quorate/base";
@@ -115,7 +115,7 @@ export type ServicesDeps = ServicesOfApiDeps &
   };
 
 /** All services of a member, served by gRPC. */
-export class Services extends ServicesOfApi {
+export class GrpcServices extends Services {
   /** Gives the JSON gateway and the REST API access to the same methods. */
   readonly served: Pick<ServiceRouter, "find" | "observerOf" | "identities" | "leaderGate" | "hasKeys">;
 
@@ -127,7 +127,7 @@ export class Services extends ServicesOfApi {
 }
 
 /**
- * Observes calls, and must not throw. To avoid allocations, a method is identified by its index in `Services.methods`.
+ * Observes calls, and must not throw. To avoid allocations, a method is identified by its index in `methods`.
  */
 export interface CallObserver {
   /** Returns a value that is passed to `handled` for the same call. */

@@ -1,7 +1,12 @@
 /** /proxy/metrics: the proxy's own metrics. */
 import type { Handler } from "@quorate/http";
-import { EXPOSITION_CONTENT_TYPE, Exposition, type GrpcMetrics } from "@quorate/telemetry";
-import { type ProcessStats, writeProcessFamilies } from "@quorate/server";
+import {
+  EXPOSITION_CONTENT_TYPE,
+  Exposition,
+  type GrpcMetrics,
+  type ProcessStats,
+  writeProcessFamilies,
+} from "@quorate/telemetry";
 
 /** etcd's metrics for features that this proxy lacks: it neither coalesces watchers nor caches responses. */
 const UNUSED = [

@@ -4,9 +4,9 @@
  */
 import type { AuditLog } from "@quorate/api";
 import { idToHex } from "@quorate/base";
-import type { MemberServer } from "../member/node-member-server.ts";
+import type { NodeMember } from "../member/node-member-server.ts";
 
-export function auditOwnChanges(member: MemberServer, audit: AuditLog): void {
+export function auditOwnChanges(member: NodeMember, audit: AuditLog): void {
   audit.start(member.machine.parts.store.currentRev, (name) => hasUser(member, name));
   recordRestore(member, audit);
   member.host.ownWaiter = (proposal) => audit.waiterFor(proposal, member.machine.parts.lessor);
@@ -14,7 +14,7 @@ export function auditOwnChanges(member: MemberServer, audit: AuditLog): void {
   member.resources.defragmenter.onDefragmented = () => audit.recordOwn("Member.AutoDefragment");
 }
 
-function hasUser({ machine }: MemberServer, name: string): boolean {
+function hasUser({ machine }: NodeMember, name: string): boolean {
   try {
     return machine.parts.auth.user(name) !== undefined;
   } catch {
@@ -27,7 +27,7 @@ function hasUser({ machine }: MemberServer, name: string): boolean {
  * Records a restore when the member first starts on the restored directory. The restore commands cannot record it,
  * because they have no audit log.
  */
-function recordRestore(member: MemberServer, audit: AuditLog): void {
+function recordRestore(member: NodeMember, audit: AuditLog): void {
   const { history } = member.history.label;
   if (history.kind !== "new" || history.origin !== "restore") return;
   const { since: restoredAt, revision: toRevision = 0, savedMs } = history;

@@ -105,13 +105,13 @@ const LEASE_PATHS = ["/etcdserverpb.Lease/LeaseGrant", "/etcdserverpb.Lease/Leas
  */
 const UNRETRIED_PATHS = ["/etcdserverpb.KV/RangeStream"];
 
-/** Stores the certificates of --auto-tls and --peer-auto-tls. Call it on a locked directory, before `new Ports`. */
+/** Stores the certificates of --auto-tls and --peer-auto-tls. Call it on a locked directory, before `new Listeners`. */
 export async function ensureAutoCertificates(config: Config, logger: StructuredLogger): Promise<void> {
   await ensureAutoCertificate(config.clientTls?.own, logger);
   if (config.listenPeerUrls.some(({ secure }) => secure)) await ensureAutoCertificate(config.peerTls?.own, logger);
 }
 
-export class Ports {
+export class Listeners {
   readonly #options: Config;
   readonly #deps: PortsDeps;
   readonly #grpcServers: GrpcServer[] = [];

@@ -16,8 +16,8 @@ import {
   receivedCheckpointPath,
   removeImages,
 } from "@quorate/storage";
-import type { Metrics } from "../observe/metrics/metrics.ts";
 import { positionOf } from "../data-dir/node-etcd-data.ts";
+import type { Metrics } from "../observe/metrics/metrics.ts";
 import type { PeerImage } from "../peers/node-peer-links.ts";
 import { type BackendOptions, openState } from "../start/node-open-data.ts";
 import { type IndexCheckpoints, openCheckpoint } from "./node-index-checkpoints.ts";

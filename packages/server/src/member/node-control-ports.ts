@@ -11,12 +11,12 @@ import { discardDamaged } from "../data-dir/node-damaged-backend.ts";
 import { newHistoryId } from "../data-dir/node-history-file.ts";
 import { timed } from "../observe/metrics/observers.ts";
 import { askVersion } from "../peers/node-ask-members.ts";
-import type { OpenedMember } from "../start/node-open-data.ts";
-import type { MemberServerDeps as Deps, MemberParts, MemberServerOptions as Options } from "./node-member-parts.ts";
+import type { OpenedData } from "../start/node-open-data.ts";
+import type { NodeMemberDeps as Deps, MemberParts, NodeMemberOptions as Options } from "./node-member-parts.ts";
 
 const VERSION_TIMEOUT_MS = 3_000;
 
-export function controlOptionsOf(options: Options, opened: OpenedMember, deps: Deps): ControlOptions {
+export function controlOptionsOf(options: Options, opened: OpenedData, deps: Deps): ControlOptions {
   const { config, member, version, limits } = options;
   const compactionIntervalMs = config.featureGates.CompactHashCheck ? config.compactHashCheckTimeMs : 0;
   return {
@@ -33,7 +33,7 @@ export function controlOptionsOf(options: Options, opened: OpenedMember, deps: D
   };
 }
 
-export function controlPortsOf(options: Options, opened: OpenedMember, deps: Deps, parts: MemberParts): ControlPorts {
+export function controlPortsOf(options: Options, opened: OpenedData, deps: Deps, parts: MemberParts): ControlPorts {
   const { dir, signedTokens, member } = options;
   const { logger, peerClient, knownMembers, suspendClients, resumeClients } = deps;
   const { links, memory, historyFile } = parts;

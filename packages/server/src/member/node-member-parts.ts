@@ -7,18 +7,18 @@ import { nodeTimers } from "@quorate/http";
 import type { ClusterMember } from "@quorate/machine";
 import type { MemberOptions } from "@quorate/member";
 import { type LmdbBackend, withCallbacks } from "@quorate/storage";
-import type { SlowLog } from "@quorate/telemetry";
+import type { SlowLog, Tracer } from "@quorate/telemetry";
 import type { Config } from "../config/config.ts";
 import { memberObserver } from "../observe/metrics/observers.ts";
 import { type PeerImage, PeerLinks, type PeerLinksDeps, type PeerLinksOptions } from "../peers/node-peer-links.ts";
-import type { BackendOptions, OpenedMember } from "../start/node-open-data.ts";
+import type { BackendOptions, OpenedData } from "../start/node-open-data.ts";
 import { NodeBackends } from "./node-backends.ts";
 import { HistoryFile } from "./node-history.ts";
 import type { IndexCheckpoints } from "./node-index-checkpoints.ts";
 import { NodeMemory } from "./node-memory.ts";
 import { SharedTimers } from "./shared-timers.ts";
 
-export type MemberServerOptions = PeerLinksOptions & {
+export type NodeMemberOptions = PeerLinksOptions & {
   readonly config: Config;
   readonly member: MemberOptions;
   readonly limits: ServiceLimits;
@@ -26,10 +26,12 @@ export type MemberServerOptions = PeerLinksOptions & {
   readonly backend: BackendOptions;
 };
 
-export type MemberServerDeps = Omit<PeerLinksDeps, "host" | "timers"> &
+export type NodeMemberDeps = Omit<PeerLinksDeps, "host" | "timers"> &
   Pick<ControlPorts, "services" | "onServingChanged" | "onRepair"> &
   Pick<ControlPorts["disk"], "suspendClients" | "resumeClients"> & {
     readonly slow: SlowLog;
+    /** Records spans for proposals and read indexes. */
+    readonly tracer: Tracer | undefined;
     /** The members that the backend lists, or the members from the flags if the backend has none yet. */
     readonly knownMembers: readonly ClusterMember[];
     /** Called each time the member has processed a batch of events. */
@@ -52,9 +54,9 @@ export type MemberParts = {
 
 /** Creates the `MemberHost`, which drives raft, and connects it to the WAL, the backend and the peer transport. */
 export function partsOf(
-  options: MemberServerOptions,
-  opened: OpenedMember,
-  deps: MemberServerDeps,
+  options: NodeMemberOptions,
+  opened: OpenedData,
+  deps: NodeMemberDeps,
   checkpoints: () => IndexCheckpoints,
 ): MemberParts {
   const { metrics, slow, logger } = deps;

@@ -1,6 +1,6 @@
 /** A running member on real files, sockets and clocks. The logic that needs no I/O is in the base class. */
 import { setTimeout as delay, setImmediate as nextTurn } from "node:timers/promises";
-import type { Failed, ImageExport as ServedImage } from "@quorate/api";
+import type { Confirmed, Failed, ImageExport as ServedImage, Settled } from "@quorate/api";
 import { type AppliedPosition, messageOf } from "@quorate/base";
 import { ControlledMember, type HistoryKeeper, type RepairStatus } from "@quorate/control";
 import type { HostEvents, Waiter } from "@quorate/host";
@@ -8,17 +8,17 @@ import type { InternalRaftRequestBody } from "@quorate/proto";
 import type { Transport } from "@quorate/rafthttp";
 import { type DurableStorage, type LmdbBackend, LOW_DISK_BYTES } from "@quorate/storage";
 import { EtcdCopy } from "../data-dir/node-etcd-copy.ts";
+import { TickLog } from "../observe/logs/tick-log.ts";
 import { timed, timedExport } from "../observe/metrics/observers.ts";
 import { ServiceTimes } from "../observe/metrics/service-times.ts";
-import { TickLog } from "../observe/logs/tick-log.ts";
 import type { PeerImage, PeerLinks } from "../peers/node-peer-links.ts";
 import { refuseMisdirected } from "../peers/node-reception.ts";
-import type { OpenedMember } from "../start/node-open-data.ts";
+import type { OpenedData } from "../start/node-open-data.ts";
 import { type NodeBackends, readerOf } from "./node-backends.ts";
 import { controlOptionsOf, controlPortsOf } from "./node-control-ports.ts";
 import { type HistoryFile, refuseOtherHistory } from "./node-history.ts";
 import { IndexCheckpoints } from "./node-index-checkpoints.ts";
-import { type MemberServerDeps, type MemberServerOptions, partsOf } from "./node-member-parts.ts";
+import { type NodeMemberDeps, type NodeMemberOptions, partsOf } from "./node-member-parts.ts";
 import type { NodeMemory } from "./node-memory.ts";
 import type { SharedTimers } from "./shared-timers.ts";
 
@@ -30,7 +30,7 @@ const LINGER_AFTER_REMOVAL_MS = 1_000;
 /** How long background work may run before it yields to the event loop. */
 const SLICE_MS = 2;
 
-export class MemberServer extends ControlledMember<LmdbBackend, PeerImage> {
+export class NodeMember extends ControlledMember<LmdbBackend, PeerImage> {
   declare readonly history: HistoryKeeper;
   /**
    * Whether this start bootstraps the cluster. The member is then a voter even before it has applied its membership.
@@ -41,8 +41,8 @@ export class MemberServer extends ControlledMember<LmdbBackend, PeerImage> {
   readonly memory: NodeMemory;
   readonly etcdCopy: EtcdCopy;
   readonly links: PeerLinks;
-  readonly #options: MemberServerOptions;
-  readonly #deps: MemberServerDeps;
+  readonly #options: NodeMemberOptions;
+  readonly #deps: NodeMemberDeps;
   readonly #backends: NodeBackends;
   readonly #historyFile: HistoryFile;
   readonly #checkpoints: IndexCheckpoints;
@@ -52,10 +52,10 @@ export class MemberServer extends ControlledMember<LmdbBackend, PeerImage> {
   /** Set by `kill`. Resolves when the writes that the log had begun are finished. */
   #killed: Promise<void> | undefined;
 
-  constructor(options: MemberServerOptions, opened: OpenedMember, deps: MemberServerDeps) {
+  constructor(options: NodeMemberOptions, opened: OpenedData, deps: NodeMemberDeps) {
     const parts = partsOf(options, opened, deps, () => this.#checkpoints);
     super(parts.host, controlOptionsOf(options, opened, deps), controlPortsOf(options, opened, deps, parts));
-    const { host, logger } = { ...parts, ...deps };
+    const [{ host }, { logger }] = [parts, deps];
     this.#options = options;
     this.#deps = deps;
     this.links = parts.links;
@@ -196,7 +196,11 @@ export class MemberServer extends ControlledMember<LmdbBackend, PeerImage> {
   }
 
   protected override timed(kind: InternalRaftRequestBody["kind"], settle: Waiter): Waiter {
-    return this.observer.proposing(kind, settle);
+    return this.observer.proposing(kind, this.#deps.tracer?.waiting("propose", settle, failureOf) ?? settle);
+  }
+
+  override confirmRead(confirmed: Confirmed): void {
+    super.confirmRead(this.#deps.tracer?.waiting("read index", confirmed, (code) => code) ?? confirmed);
   }
 
   protected override isUrgent({ kind }: InternalRaftRequestBody): boolean {
@@ -233,4 +237,8 @@ export class MemberServer extends ControlledMember<LmdbBackend, PeerImage> {
     this.#backends.maintenance.committed();
     this.etcdCopy.afterStep();
   }
+}
+
+function failureOf(settled: Settled): string | undefined {
+  return settled.kind === "failed" ? settled.code : undefined;
 }

@@ -12,7 +12,7 @@ import { processLimitBytes } from "@quorate/telemetry";
 import { NodeSignedTokens } from "../auth/node-signed-tokens.ts";
 import type { Config } from "../config/config.ts";
 import { peerDialTimeoutMs } from "../peers/node-peer-client.ts";
-import type { MemberServerOptions } from "./node-member-parts.ts";
+import type { NodeMemberOptions } from "./node-member-parts.ts";
 
 const SEED_BYTES = 16;
 /** The largest share of its memory that a leader spends on entries for a lagging follower. */
@@ -27,7 +27,7 @@ const CLOCK_STEP_HEARTBEATS = 3;
 /** How often the remaining TTL of long leases is checkpointed, if the feature gate is on. */
 const LEASE_CHECKPOINT_MS = 5 * 60_000;
 
-export function lessorOptionsOf(config: Config): MemberServerOptions["backend"]["lessor"] {
+export function lessorOptionsOf(config: Config): NodeMemberOptions["backend"]["lessor"] {
   const { electionTimeoutMs, heartbeatIntervalMs: tickMs, featureGates } = config;
   return {
     minTtlSeconds: minLeaseTtl({ electionTicks: Math.floor(electionTimeoutMs / tickMs), tickMs }),
@@ -113,7 +113,7 @@ export function servedOptions(
   id: bigint,
   version: string,
   logger: StructuredLogger,
-): Omit<MemberServerOptions, "peerTls" | "dir" | "backend"> {
+): Omit<NodeMemberOptions, "peerTls" | "dir" | "backend"> {
   const member = { ...memberOptions(options, id, logger), version };
   const limits: ServiceLimits = {
     maxRequestBytes: options.maxRequestBytes,

@@ -16,10 +16,10 @@ import {
   type PinnedImage,
   snapDbSink,
 } from "@quorate/storage";
-import type { Metrics } from "../observe/metrics/metrics.ts";
 import type { StructuredLogger } from "@quorate/telemetry";
+import type { Metrics } from "../observe/metrics/metrics.ts";
 import { peerObserver, timedStore } from "../observe/metrics/observers.ts";
-import type { OpenedMember } from "../start/node-open-data.ts";
+import type { OpenedData } from "../start/node-open-data.ts";
 import type { PeerClient } from "./node-peer-client.ts";
 
 /** The backend data for a snapshot, and a saved key index that is not newer than that data. `close` closes both. */
@@ -58,7 +58,7 @@ export class PeerLinks implements Peers<PeerImage> {
   #offersNative = true;
   #lastForwardedMs = Number.NEGATIVE_INFINITY;
 
-  constructor(options: PeerLinksOptions, { id, clusterId, start, state }: OpenedMember, deps: PeerLinksDeps) {
+  constructor(options: PeerLinksOptions, { id, clusterId, start, state }: OpenedData, deps: PeerLinksDeps) {
     const { version, peerUrls, peerTls, peerLimits: limits } = options;
     const { host, gate, logger, metrics, peerClient, onRemoved } = deps;
     this.#deps = deps;

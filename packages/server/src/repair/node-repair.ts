@@ -1,4 +1,5 @@
 /** Runs the `control` package's repair procedure on the data directory and ports of a member whose server is closed. */
+
 import { EMPTY_BYTES, idToHex, messageOf, StartError } from "@quorate/base";
 import {
   backoffMs,
@@ -27,29 +28,31 @@ import {
   withCallbacks,
 } from "@quorate/storage";
 import { ProcessReader, type StructuredLogger } from "@quorate/telemetry";
-import { renderRepairingMetrics } from "../observe/metrics/render.ts";
 import type { Config } from "../config/config.ts";
+import type { ProcessContext } from "../context.ts";
 import { damagedPath, makeRoom, setAside } from "../data-dir/node-damaged-backend.ts";
 import { positionOf } from "../data-dir/node-etcd-data.ts";
 import { readHistoryRecord } from "../data-dir/node-history-file.ts";
 import { lockMemberDir } from "../data-dir/node-member-lock.ts";
-import type { RepairJournal } from "../data-dir/node-repair-journal.ts";
 import { accessRulesOf } from "../listeners/access-rules.ts";
-import { ensureAutoCertificates, Ports } from "../listeners/node-listeners.ts";
+import { ensureAutoCertificates, Listeners } from "../listeners/node-listeners.ts";
 import { dataDirOf, peerTlsOf } from "../member/node-options.ts";
+import { renderRepairingMetrics } from "../observe/metrics/render.ts";
 import { PeerClient } from "../peers/node-peer-client.ts";
-import type { ServerDeps } from "../running-server.ts";
 import { SnapshotReceiver } from "./node-snapshot-receiver.ts";
-
-export type RepairRunDeps = ServerDeps & { readonly journal: RepairJournal; readonly signal: AbortSignal };
 
 /**
  * Repairs the member. Resolves to true when the repair is done or `signal` aborts. Resolves to false if the cluster has
  * no other member to copy data from.
  * @throws StartError `BadData` if no member can provide the data; StorageError.
  */
-export async function runRepair(config: Config, request: RepairRequest, deps: RepairRunDeps): Promise<boolean> {
-  const run = new RepairRun(config, deps);
+export async function runRepair(
+  config: Config,
+  request: RepairRequest,
+  process: ProcessContext,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const run = new RepairRun(config, process, signal);
   try {
     return await run.run(request);
   } finally {
@@ -59,20 +62,22 @@ export async function runRepair(config: Config, request: RepairRequest, deps: Re
 
 class RepairRun {
   readonly #config: Config;
-  readonly #deps: RepairRunDeps;
+  readonly #process: ProcessContext;
+  readonly #signal: AbortSignal;
   readonly #dir: DataDir;
   /** The cleanup functions, in the order in which their resources were opened. `close` runs them in reverse. */
   readonly #closers: (() => unknown)[] = [];
   #isOver = false;
 
-  constructor(config: Config, deps: RepairRunDeps) {
+  constructor(config: Config, process: ProcessContext, signal: AbortSignal) {
     this.#config = config;
-    this.#deps = deps;
+    this.#process = process;
+    this.#signal = signal;
     this.#dir = dataDirOf(config);
   }
 
   async run(request: RepairRequest): Promise<boolean> {
-    const { journal, logger } = this.#deps;
+    const { journal, logger } = this.#process;
     const storage = await this.#openLog();
     const { nodeId: id, clusterId } = decodeWalMetadata(storage.restored.metadata);
     if (peerUrlsInLog(storage.restored, id) === undefined) {
@@ -96,7 +101,7 @@ class RepairRun {
       try {
         await close();
       } catch (error) {
-        this.#deps.logger.warn("closing after a repair failed", { error: messageOf(error) });
+        this.#process.logger.warn("closing after a repair failed", { error: messageOf(error) });
       }
     }
   }
@@ -108,7 +113,7 @@ class RepairRun {
     const storage = await startStorageThread({
       dir,
       metadata: EMPTY_BYTES,
-      logger: this.#deps.logger,
+      logger: this.#process.logger,
       hasBackend: true,
     });
     this.#closers.push(() => storage.close());
@@ -121,7 +126,7 @@ class RepairRun {
    * pending, because the next start might not notice the divergence.
    */
   async #giveUp({ cause, reason }: PendingRepair, why: string): Promise<StartError> {
-    if (cause === "damage") await this.#deps.journal.cancel();
+    if (cause === "damage") await this.#process.journal.cancel();
     const advice =
       cause === "damage" ? "" : "; the next start tries again, and --auto-repair=false uses the data as it is";
     return new StartError("BadData", `${reason}; the automatic repair failed: ${why}${advice}`);
@@ -129,7 +134,7 @@ class RepairRun {
 
   /** Replaces the backend with a snapshot from a healthy member. Resolves to undefined if `signal` aborts first. */
   async #repair(storage: DurableStorage, identity: Identity, pending: PendingRepair): Promise<RepairEnd | undefined> {
-    const { journal, logger, signal } = this.#deps;
+    const [{ journal, logger }, signal] = [this.#process, this.#signal];
     const { name, initialCluster, electionTimeoutMs: electionMs } = this.#config;
     const { client, receiver } = await this.#connect(identity);
     if (signal.aborted) return undefined;
@@ -163,15 +168,18 @@ class RepairRun {
 
   async #connect({ id, clusterId, history }: Identity): Promise<{ client: PeerClient; receiver: SnapshotReceiver }> {
     const config = this.#config;
-    const { logger, journal, wrapDialer } = this.#deps;
+    const { logger, journal, hooks } = this.#process;
     await ensureAutoCertificates(config, logger);
     const peerTls = peerTlsOf(config, logger);
-    const client = new PeerClient(peerTls, logger, { electionTimeoutMs: config.electionTimeoutMs, wrapDialer });
+    const client = new PeerClient(peerTls, logger, {
+      electionTimeoutMs: config.electionTimeoutMs,
+      wrapDialer: hooks.wrapDialer,
+    });
     client.historyHeader = () => formatLabel({ clusterId, memberId: id, history });
     this.#closers.push(() => client.close());
     const version = claimVersion(config.advertiseVersion, undefined);
     const receiver = await SnapshotReceiver.open({ id, clusterId, version, urls: [] }, this.#dir, logger);
-    const ports = new Ports(config, { logger, peerTls, router: new Router(), turn: new Turn() });
+    const ports = new Listeners(config, { logger, peerTls, router: new Router(), turn: new Turn() });
     this.#closers.push(
       () => receiver.stop(),
       () => ports.close(),

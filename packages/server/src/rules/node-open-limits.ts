@@ -1,8 +1,8 @@
 /** Connects a member's limits to their file, the log and the metrics. */
-import { type Account, type LimitOutcome, type LimitRule, Limits } from "@quorate/api";
+import { type CallRecord, type LimitOutcome, type LimitRule, Limits } from "@quorate/api";
 import type { RuleFileReport } from "@quorate/proto";
-import { type LimitsStats } from "../observe/metrics/limit-families.ts";
 import { RateLimiter, warnOrCount } from "@quorate/telemetry";
+import type { LimitsStats } from "../observe/metrics/limit-families.ts";
 import { LIMITS_FORMAT, type LimitsConfig } from "./limits-file.ts";
 import { type MonitorDeps, RuleMonitor } from "./node-rule-monitor.ts";
 
@@ -63,7 +63,7 @@ class LimitLog {
     this.#logger = logger;
   }
 
-  write({ name, isEnforced }: LimitRule, outcome: LimitOutcome, { method, user, origin }: Account): void {
+  write({ name, isEnforced }: LimitRule, outcome: LimitOutcome, { method, user, origin }: CallRecord): void {
     const id = `${outcome} ${name}`;
     const pace = this.#paces.getOrInsertComputed(id, () => new RateLimiter(1, LOG_INTERVAL_MS));
     const suppressed = pace.admit(performance.now());

@@ -1,7 +1,7 @@
 /** Polls a rule file while a member runs, logs its warnings, and reports its state for `quorate top`. */
 import type { Cancel } from "@quorate/base";
 import type { RuleFileReport } from "@quorate/proto";
-import type { MemberServer } from "../member/node-member-server.ts";
+import type { NodeMember } from "../member/node-member-server.ts";
 import { FollowedFile, type FollowOptions } from "./node-followed-file.ts";
 import type { RuleSet } from "./rule-set.ts";
 import { warningsOf } from "./warnings.ts";
@@ -13,7 +13,7 @@ const POLL_MS = 1_000;
 const POLLS_PER_CHECK = 60;
 
 export type MonitorDeps = Pick<FollowOptions<unknown>, "logger"> & {
-  readonly member: MemberServer;
+  readonly member: NodeMember;
   readonly takesCommonNames: boolean;
 };
 

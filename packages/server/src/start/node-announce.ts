@@ -4,14 +4,14 @@ import { describeHistory } from "@quorate/control";
 import { textsOf } from "@quorate/flags";
 import type { StructuredLogger } from "@quorate/telemetry";
 import type { Config } from "../config/config.ts";
-import type { MemberServer } from "../member/node-member-server.ts";
+import type { NodeMember } from "../member/node-member-server.ts";
 import { warmUp } from "./warm-up.ts";
 
 const POLL_MS = 20;
 
 /** Returns the timer that waits until the member is ready. */
 export function announceStart(
-  member: MemberServer,
+  member: NodeMember,
   config: Config,
   logger: StructuredLogger,
   onReady: () => void,

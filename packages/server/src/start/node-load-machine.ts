@@ -22,7 +22,7 @@ type Source = { readonly backend: LmdbBackend; readonly pages: PinnedPages; read
  * file. That is faster than reading through LMDB, and the pages do not stay mapped.
  * @param received the path of an index checkpoint that may have arrived with a snapshot.
  */
-export async function restoreMachine(backend: LmdbBackend, options: Options, received?: string): Promise<Machine> {
+export async function loadMachine(backend: LmdbBackend, options: Options, received?: string): Promise<Machine> {
   const source = { backend, options, pages: new PinnedPages(backend.file, undefined) };
   try {
     const machine = await (received === undefined ? fromOwnCheckpoint(source) : fromReceived(source, received));

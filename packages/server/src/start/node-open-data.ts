@@ -40,7 +40,7 @@ import {
 } from "../data-dir/node-etcd-data.ts";
 import { readHistoryRecord } from "../data-dir/node-history-file.ts";
 import { type ForceOptions, forceMember } from "../member/node-force-member.ts";
-import { restoreMachine } from "./node-load-machine.ts";
+import { loadMachine } from "./node-load-machine.ts";
 
 export type BackendOptions = MachineOptions & {
   readonly quotaBytes: number;
@@ -67,7 +67,7 @@ export async function openState(
   const mapSizeBytes = mapBytes(options.quotaBytes);
   const backend = await openLmdbBackend({ file, mapSizeBytes, observer, onCommitted, onFailure, isDisposable });
   try {
-    return { backend, machine: await restoreMachine(backend, options, receivedCheckpoint) };
+    return { backend, machine: await loadMachine(backend, options, receivedCheckpoint) };
   } catch (error) {
     await backend.close();
     throw locateLoadFailure(file, error);
@@ -96,7 +96,7 @@ export type OpenOptions = BackendOptions & {
   readonly logger: StructuredLogger;
 };
 
-export type OpenedMember = {
+export type OpenedData = {
   readonly id: bigint;
   readonly clusterId: bigint;
   readonly storage: DurableStorage;
@@ -107,7 +107,7 @@ export type OpenedMember = {
 };
 
 /** @throws StorageError, StartError `BadData`, `BadCluster`, with nothing left open. */
-export async function openMember(options: OpenOptions): Promise<OpenedMember> {
+export async function openData(options: OpenOptions): Promise<OpenedData> {
   if (options.force !== undefined) await forceFiles(options, options.force);
   const opened = await openFiles(options);
   opened.storage.dropRestoredEntries?.();
@@ -123,7 +123,7 @@ async function forceFiles(options: OpenOptions, force: ForceOptions): Promise<vo
   }
 }
 
-async function openFiles(options: OpenOptions): Promise<OpenedMember> {
+async function openFiles(options: OpenOptions): Promise<OpenedData> {
   const { first, dir, logger, keepSegments, keepSnapshots, logObserver: observer, isDisposable } = options;
   const { id, clusterId } = first ?? { id: 0n, clusterId: 0n };
   const metadata = encodeWalMetadata(newWalMetadata({ nodeId: id, clusterId }));
@@ -179,7 +179,7 @@ async function openWithLog(
   storage: DurableStorage,
   found: ExistingBackend | undefined,
   options: OpenOptions,
-): Promise<OpenedMember> {
+): Promise<OpenedData> {
   const { restored } = storage;
   const owner = decodeWalMetadata(restored.metadata);
   const snapshot = restored.snapshot?.metadata;

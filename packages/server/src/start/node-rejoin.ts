@@ -2,14 +2,15 @@
  * Carries out --rejoin-token. It keeps the token in `member/rejoin.json`, and moves a removed member's data aside if
  * `RejoinToken` asks for that.
  */
-import { existsSync, readFileSync, renameSync, rmSync } from "node:fs";
+
+import { renameSync, rmSync } from "node:fs";
 import { messageOf, StartError } from "@quorate/base";
 import { confirmRemoval, RejoinToken, type RemovedMember } from "@quorate/control";
-import { replaceFile } from "@quorate/files";
 import { createNodeDisk, type DataDir } from "@quorate/storage";
 import type { StructuredLogger } from "@quorate/telemetry";
 import type { JoinConfig } from "../config/config.ts";
 import { lockMemberDir } from "../data-dir/node-member-lock.ts";
+import { readRejoinRecord, rejoinRecordOf, writeRejoinRecord } from "../data-dir/node-rejoin-record.ts";
 import type { ServerEnd } from "../running-server.ts";
 import { withJoinRuntime } from "./node-joining.ts";
 
@@ -25,12 +26,10 @@ export class Rejoin {
     this.#root = root;
     this.#join = join;
     this.#logger = logger;
-    const path = `${root}/member/rejoin.json`;
-    // The whole text of the file serves as the token, so it is never parsed.
-    this.#token = new RejoinToken(`${JSON.stringify({ format: 1, token: join.rejoinToken })}\n`, {
-      read: () => (existsSync(path) ? readFileSync(path, "utf8") : undefined),
+    this.#token = new RejoinToken(rejoinRecordOf(join.rejoinToken), {
+      read: () => readRejoinRecord(root),
       write: (text) => {
-        this.#recording = replaceFile(path, text, 0o600).catch((error: unknown) =>
+        this.#recording = writeRejoinRecord(root, text).catch((error: unknown) =>
           logger.warn("cannot record --rejoin-token", { error: messageOf(error) }),
         );
       },

@@ -20,11 +20,10 @@ import { findIdentity, type Identity, type StartDeps } from "./node-identity.ts"
 import type { FirstStart } from "./node-open-data.ts";
 import { hasLogIn, inspectDataDir, startFlagsOf } from "./node-start-facts.ts";
 import { claimInDirectory } from "./node-stored-version.ts";
+import { checkChainsEarly } from "./node-weak-chains.ts";
 
 const NO_BACKUP_PORT =
   "--restore-from works only in the quorate command; for an embedded member, run `quorate backup restore` first";
-
-import { checkChainsEarly } from "./node-weak-chains.ts";
 
 export type StartPlan = Identity & {
   /**

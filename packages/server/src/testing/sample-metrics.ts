@@ -1,9 +1,12 @@
 /** The figures of an invented member, for tests and for the generated list of metrics. */
+
 import { StatusCode } from "@quorate/grpc";
+import type { ProcessStats } from "@quorate/telemetry";
 import { Metrics, Operation } from "../observe/metrics/metrics.ts";
-import type { MetricsSources, ProcessStats } from "../observe/metrics/sources.ts";
+import type { MetricsSources } from "../observe/metrics/sources.ts";
 
 const PEER = 0x4da2fe8b2af6917dn;
+const USAGE = { usedBytes: 1, limitBytes: 2, dataBytes: 1 };
 
 export const SOURCES: MetricsSources = {
   memberId: 0xec1314ea52838568n,
@@ -32,26 +35,6 @@ export const SOURCES: MetricsSources = {
   watchers: () => 6,
   slowWatchers: () => 1,
   pendingEvents: () => 7,
-  peers: () => [
-    { id: PEER, isActive: true, stats: { sentBytes: 100, receivedBytes: 50, dropped: 2, sendFailures: 1 } },
-  ],
-};
-
-const USAGE = { usedBytes: 1, limitBytes: 2, dataBytes: 1 };
-const RULE = {
-  rule: { name: "rule", isEnforced: true, quota: { maxKeys: 1, maxBytes: 1 } },
-  matched: 1,
-  counts: { delayed: 1 },
-  queuedCalls: 1,
-  usage: { keys: 1, bytes: 1, isComplete: true },
-};
-
-/** Sources with every optional feature enabled. */
-export const EVERY_SOURCE: Required<MetricsSources> = {
-  ...SOURCES,
-  diskFreeBytes: () => 1,
-  removedIds: () => [],
-  certificates: () => [{ use: "server", subject: "CN=m1", validFromMs: 0, validToMs: 1 }],
   history: () => ({
     isSuperseded: false,
     label: {
@@ -75,9 +58,27 @@ export const EVERY_SOURCE: Required<MetricsSources> = {
   uncleanStops: () => 0,
   stall: () => undefined,
   leadership: () => ({ slowness: undefined, counts: { slow: 0, priority: 0, stall: 0 }, priority: 0 }),
+  repairs: () => ({ isInProgress: false, recent: 0, totals: { damage: 0, divergence: 0 }, lastEndedMs: 0 }),
+  removedIds: () => [],
+  peers: () => [
+    { id: PEER, isActive: true, stats: { sentBytes: 100, receivedBytes: 50, dropped: 2, sendFailures: 1 } },
+  ],
+};
+
+const RULE = {
+  rule: { name: "rule", isEnforced: true, quota: { maxKeys: 1, maxBytes: 1 } },
+  matched: 1,
+  counts: { delayed: 1 },
+  queuedCalls: 1,
+  usage: { keys: 1, bytes: 1, isComplete: true },
+};
+
+/** Sources with every optional feature enabled. */
+export const EVERY_SOURCE: Required<MetricsSources> = {
+  ...SOURCES,
+  certificates: () => [{ use: "server", subject: "CN=m1", validFromMs: 0, validToMs: 1 }],
   isPolicyValid: () => true,
   limits: () => ({ isFileValid: true, rules: [RULE] }),
-  repairs: () => ({ isInProgress: false, recent: 0, totals: { damage: 0, divergence: 0 }, lastEndedMs: 0 }),
   audit: () => ({ written: 0, dropped: 0, isBlocked: false, isRefusing: false }),
 };
 

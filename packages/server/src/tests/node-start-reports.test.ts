@@ -1,15 +1,14 @@
 /** What a member says about itself while it starts, and when its rows are wrong although their checksums are right. */
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import type { Services } from "@quorate/api";
 import { idToHex, messageOf } from "@quorate/base";
 import { get, LabCluster, type LabMember, put } from "@quorate/harness";
 import { encodeRevision } from "@quorate/mvcc";
 import { ClusterService, encodeUtf8, KVService, newMemberAddRequest, newMemberRemoveRequest } from "@quorate/proto";
 import { dataDir, findBackend, mapBytes, openLmdbBackend } from "@quorate/storage";
-import { Metrics } from "../observe/metrics/metrics.ts";
 import { request } from "@quorate/testkit";
-import { handledMember } from "../member/node-endpoints.ts";
+import { endpointSourceOf } from "../member/node-endpoints.ts";
+import { Metrics } from "../observe/metrics/metrics.ts";
 
 const JUNK = Uint8Array.of(0xff, 0xff, 0xff);
 
@@ -41,10 +40,7 @@ describe("server/start-reports", () => {
     assert.ok(first.running.kind === "inside");
     const { member } = first.running.server;
     assert.equal(member.machine.parts.cluster.members.size, 0);
-    const handled = handledMember(member, {} as Services, new Metrics({ isExtensive: false }), {
-      quotaBytes: 0,
-      features: [],
-    });
+    const handled = endpointSourceOf(member, {}, { metrics: new Metrics({ isExtensive: false }), process: {} });
     assert.deepEqual([handled.isLearner(), handled.isJoining?.()], [false, false]);
     assert.equal((await request(first.place.clientPort, "GET", "/readyz/non_learner")).body, "ok\n");
   });

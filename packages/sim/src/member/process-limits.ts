@@ -2,7 +2,7 @@
  * The rate limits and quotas of a process, and their checks. The rules cycle through tight, loose and lifted, and stay
  * lifted once the cluster heals. One unenforced quota counts the whole store throughout.
  */
-import { type Account, type EtcdServer, type LimitRule, Limits, newRate } from "@quorate/api";
+import { type CallRecord, type EtcdServer, type LimitRule, Limits, newRate } from "@quorate/api";
 import { type KeyRange, OPEN_END } from "@quorate/mvcc";
 import { decodeKeyValue } from "@quorate/proto";
 import type { LimitSettings } from "../plan/plan.ts";
@@ -41,7 +41,7 @@ const WHOLE_STORE_QUOTA: LimitRule = {
 export class ProcessLimits extends Limits {
   readonly #server: EtcdServer;
   readonly #world: LimitsWorld;
-  readonly #delayed = new Set<Account>();
+  readonly #delayed = new Set<CallRecord>();
 
   constructor(server: EtcdServer, settings: LimitSettings, world: LimitsWorld) {
     super(server);
@@ -54,7 +54,7 @@ export class ProcessLimits extends Limits {
     server.timers.every(settings.reloadMs, reload);
   }
 
-  override admit(stage: Parameters<Limits["admit"]>[0], account: Account): ReturnType<Limits["admit"]> {
+  override admit(stage: Parameters<Limits["admit"]>[0], account: CallRecord): ReturnType<Limits["admit"]> {
     if (stage === "specific" || stage === "quota") this.#checkPermitted(account);
     const admission = super.admit(stage, account);
     if (admission.kind !== "now" && NEVER_LIMITED.has(account.method))
@@ -100,7 +100,7 @@ export class ProcessLimits extends Limits {
   }
 
   /** The rules for a prefix must see only the callers who may use its keys. */
-  #checkPermitted({ method, user, action: { op, isExempt } }: Account): void {
+  #checkPermitted({ method, user, action: { op, isExempt } }: CallRecord): void {
     const { auth } = this.#server.machine.parts;
     if (!auth.isEnabled || isExempt || op === undefined || op.op === "txn") return;
     const access = auth.accessOf(user);
@@ -117,7 +117,7 @@ export class ProcessLimits extends Limits {
     this.#server.timers.after(RELEASE_MS, () => this.#checkReleased("its limit was lifted", waiting));
   }
 
-  #checkReleased(after: string, accounts: readonly Account[] = [...this.#delayed]): void {
+  #checkReleased(after: string, accounts: readonly CallRecord[] = [...this.#delayed]): void {
     const left = accounts.find((account) => this.#delayed.has(account));
     if (left !== undefined) this.#world.broken("limits left behind", `${left.method} still waits after ${after}.`);
   }

@@ -8,14 +8,13 @@ import {
   LoadCounters,
   MethodRegistry,
   type PeerResponse,
-  promoteMember,
   Services,
   StatusCode,
 } from "@quorate/api";
 import { fail } from "@quorate/base";
 import type { CallHeaders } from "@quorate/client";
-import { ControlledMember, digestReportOf, type HandOverObserver, type PeerGet } from "@quorate/control";
-import { leaseHandlersOf, peerHandlers } from "@quorate/fronts";
+import { ControlledMember, type HandOverObserver, type PeerGet } from "@quorate/control";
+import { peerHandlers, peerServerOf } from "@quorate/fronts";
 import type { Caller } from "@quorate/host";
 import type { PeerProgressReport } from "@quorate/raftkit";
 import { newSha256, sha1 } from "@quorate/storage";
@@ -152,20 +151,10 @@ export class ProcessServer extends ControlledMember<SimBackend, SimBackend> {
   }
 
   #peerEndpoints(): Parameters<typeof peerHandlers>[0] {
-    const { history } = this;
     return {
-      clusterId: this.clusterId,
-      serverVersion: this.version,
-      clusterVersion: () => this.machine.parts.cluster.version,
+      ...peerServerOf(this, this.#services.keeper),
       storageVersion: () => undefined,
-      members: () => this.machine.parts.cluster.list(),
       serveRepair: (request) => (this.#deps.isEtcd(this.memberId) ? undefined : this.repairMonitor.serve(request)),
-      ...(history && { serveHistory: (request, respond) => history.serve(request, respond) }),
-      memberStatus: () => this.status,
-      promote: (id, _token, done) =>
-        promoteMember(this, id, (code) => done(code === undefined ? { kind: "promoted" } : { kind: "failed", code })),
-      digestReport: () => digestReportOf(this),
-      spaceReport: () => this.noSpace.report,
       progressReportOn: this.#deps.progressReportOn,
       hashKv: (revision, done) =>
         hashKv(
@@ -174,8 +163,6 @@ export class ProcessServer extends ControlledMember<SimBackend, SimBackend> {
           (own) => done(own.kind === "failed" ? own : { ...own, hashed: { ...own, revision: own.currentRevision } }),
           (error) => this.host.fail(error),
         ),
-      shortDisk: () => this.diskGuard.monitor.shortDir,
-      ...leaseHandlersOf(this.#services.keeper),
       downgradeEnabled: () => fail("nobody asks for downgrades over the peer port"),
     };
   }

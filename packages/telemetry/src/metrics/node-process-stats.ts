@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { createHistogram, type RecordableHistogram } from "node:perf_hooks";
 import type { Cancel, Timers } from "@quorate/base";
-import type { EventLoopDelay, ProcessStats } from "@quorate/server";
+import type { EventLoopDelay, ProcessStats } from "./process-families.ts";
 
 const PAGE_BYTES = 4096;
 /** "unlimited", as etcd shows it: the largest 64-bit number. */

@@ -10,10 +10,10 @@ import {
   type TlsOptions,
 } from "@quorate/client";
 import type { ObservedCertificate, ObservedMember } from "@quorate/diagnosis";
-import { DashboardService, type MemberWarnings } from "@quorate/proto";
-import { hasCode } from "../failure.ts";
 import { alarmsIn, isSupersededIn, type Observed, raftFactsOf, replicaLagIn, restoredIn } from "@quorate/diagnosis";
+import { DashboardService, type MemberWarnings } from "@quorate/proto";
 import { advertisedUrls, givenUrls } from "../admin/members.ts";
+import { hasCode } from "../failure.ts";
 import { certificatesAt, clientCertificateOf, type Dialing } from "./node-certificates.ts";
 import {
   identify,

@@ -4,15 +4,18 @@ import { type MemberUrl, parseMemberUrl } from "@quorate/base";
 import { type Client, type HttpReply, httpGet, type Identity, type MemberStatus } from "@quorate/client";
 import { STATE_PATH } from "@quorate/control";
 import {
+  type Identified,
   type MemberState,
   type ObservedCertificate,
   reportedCertificatesOf,
   reportedStateOf,
+  silentBetween,
+  stateOf,
+  uncommittedAfter,
 } from "@quorate/diagnosis";
 import { decodeReportedMember, type ReportedMember } from "@quorate/proto";
-import { hasCode } from "../failure.ts";
-import { type Identified, silentBetween, stateOf, uncommittedAfter } from "@quorate/diagnosis";
 import { type Direct, direct, statusOf } from "../admin/members.ts";
+import { hasCode } from "../failure.ts";
 import { certificatesAt, type Dialing } from "./node-certificates.ts";
 
 export type Reported = Identified & {

@@ -1,5 +1,6 @@
 /** `status` prints the members and problems of a cluster, with advice. `diagnose` finds the problems. */
 import { formatBytes, idToHex } from "@quorate/base";
+import type { Restored } from "@quorate/diagnosis";
 import {
   describeDeadClientUrls,
   diagnose,
@@ -23,7 +24,6 @@ import type { Globals } from "../global-flags.ts";
 import type { Cell, Output } from "../output.ts";
 import { fetchLoads } from "../top/gather.ts";
 import { flagName, toggle } from "../values.ts";
-import type { Restored } from "@quorate/diagnosis";
 import { observe } from "./node-observe.ts";
 import { hasSlowRequests, printWarnings, warningsJson } from "./node-warnings.ts";
 

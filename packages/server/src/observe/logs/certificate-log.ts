@@ -1,7 +1,7 @@
 /** Logs a warning for each certificate that expires soon or is not valid. The warning is repeated once a day. */
 import { type CertificateState, certificateState } from "@quorate/base";
-import type { CertificateSample } from "../metrics/certificate-families.ts";
 import type { StructuredLogger } from "@quorate/telemetry";
+import type { CertificateSample } from "../metrics/certificate-families.ts";
 
 const REPEAT_MS = 86_400_000;
 const MESSAGES: Readonly<Record<Exclude<CertificateState, "valid">, string>> = {

@@ -4,8 +4,8 @@ import type { MethodName } from "@quorate/api";
 import type { CallObserver } from "@quorate/fronts";
 import { StatusCode } from "@quorate/grpc";
 import { KVService, LeaseService, WatchService } from "@quorate/proto";
+import type { SlowLog, TurnClock } from "@quorate/telemetry";
 import { type Metrics, Operation } from "./metrics.ts";
-import { type SlowLog, type TurnClock } from "@quorate/telemetry";
 
 export type CallObserverDeps = {
   readonly clock: TurnClock;

@@ -4,8 +4,7 @@
  * are not kept here but read at each scrape (sources.ts).
  */
 import type { InternalRaftRequestBody } from "@quorate/proto";
-import { GrpcMetrics } from "@quorate/telemetry";
-import { exponentialBounds, Histogram } from "@quorate/telemetry";
+import { exponentialBounds, GrpcMetrics, Histogram } from "@quorate/telemetry";
 import { CheckCounter, LabelledCounter, OperationTimes } from "./labelled.ts";
 
 /** The limit on distinct client versions, which are untrusted input. */

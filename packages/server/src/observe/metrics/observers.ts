@@ -6,9 +6,9 @@ import { formatGoDuration } from "@quorate/flags";
 import type { MemberFigures } from "@quorate/member";
 import type { PeerObserver, SnapshotStore } from "@quorate/rafthttp";
 import type { BackendObserver, LogObserver } from "@quorate/storage";
-import { type Histogram, type SlowLog, type StructuredLogger } from "@quorate/telemetry";
+import type { Histogram, SlowLog, StructuredLogger } from "@quorate/telemetry";
+import type { OperationTimes } from "./labelled.ts";
 import { type Metrics, Operation, operationOf } from "./metrics.ts";
-import { type OperationTimes } from "./labelled.ts";
 
 const MS = 1_000;
 

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { startEtcd } from "@quorate/harness";
+import { EXPOSITION_CONTENT_TYPE } from "@quorate/telemetry";
 import { request, skipWithoutEtcd } from "@quorate/testkit";
 import { busyMetrics, FIGURES, SOURCES } from "../../testing/sample-metrics.ts";
-import { EXPOSITION_CONTENT_TYPE } from "@quorate/telemetry";
 import { Metrics } from "./metrics.ts";
 import { renderMetrics } from "./render.ts";
 

@@ -7,19 +7,12 @@ import {
   SLOW_CAUSES,
   TRANSFER_REASONS,
 } from "@quorate/control";
+import { Exposition, type ProcessStats, writeProcessFamilies } from "@quorate/telemetry";
 import { writeCertificateFamilies } from "./certificate-families.ts";
-import { Exposition } from "@quorate/telemetry";
 import { writeLimitFamilies } from "./limit-families.ts";
 import type { Metrics } from "./metrics.ts";
 import { writeMemberId, writePeerFamilies, writeServerFamilies } from "./server-families.ts";
-import type {
-  AuditStats,
-  ControlStats,
-  HistoryStats,
-  LeadershipStats,
-  MetricsSources,
-  ProcessStats,
-} from "./sources.ts";
+import type { AuditStats, ControlStats, HistoryStats, LeadershipStats, MetricsSources } from "./sources.ts";
 import { writeStoreFamilies } from "./store-families.ts";
 
 /** Returns the text of /metrics. All values are read synchronously, so they are consistent. */
@@ -29,15 +22,13 @@ export function renderMetrics(metrics: Metrics, sources: MetricsSources, stats: 
   writeStoreFamilies(out, metrics, sources);
   writePeerFamilies(out, metrics, sources);
   metrics.grpc.writeTo(out);
-  if (sources.control !== undefined) writeControlFamilies(out, sources.control());
-  if (sources.leadership !== undefined) writeLeadershipFamilies(out, sources.leadership());
-  if (sources.isCatchingUp !== undefined) {
-    const help = "1 while this member serves no keys, because its data may be old.";
-    out.gauge("quorate_server_catching_up", help, Number(sources.isCatchingUp()));
-  }
+  writeControlFamilies(out, sources.control());
+  writeLeadershipFamilies(out, sources.leadership());
+  const help = "1 while this member serves no keys, because its data may be old.";
+  out.gauge("quorate_server_catching_up", help, Number(sources.isCatchingUp()));
   if (sources.limits !== undefined) writeLimitFamilies(out, sources.limits());
-  if (sources.repairs !== undefined) writeRepairFamilies(out, sources.repairs());
-  if (sources.history !== undefined) writeHistoryFamilies(out, sources.history());
+  writeRepairFamilies(out, sources.repairs());
+  writeHistoryFamilies(out, sources.history());
   if (sources.audit !== undefined) writeAuditFamilies(out, sources.audit());
   if (sources.certificates !== undefined) writeCertificateFamilies(out, sources.certificates());
   const isPolicyValid = sources.isPolicyValid?.();
@@ -55,34 +46,6 @@ export function renderRepairingMetrics(id: bigint, repairs: RepairStatus, stats:
   writeRepairFamilies(out, repairs);
   writeProcessFamilies(out, stats);
   return out.text();
-}
-
-/** The process metrics that all our programs export. */
-export function writeProcessFamilies(out: Exposition, stats: ProcessStats): void {
-  const gauge = (name: string, help: string, value: number | undefined): void => {
-    if (value !== undefined) out.gauge(name, help, value);
-  };
-  const counter = (name: string, help: string, value: number | undefined): void => {
-    if (value !== undefined) out.counter(name, help, value);
-  };
-  out.family("etcd_server_go_version", "gauge", "1 for the version of the runtime, which is Node.js and not Go.");
-  out.sample(1, ["server_go_version", stats.runtimeVersion]);
-  gauge("os_fd_used", "File descriptors in use.", stats.openFds);
-  gauge("os_fd_limit", "The limit on open file descriptors.", stats.maxFds);
-  counter("process_cpu_seconds_total", "Processor time, user and system.", stats.cpuSeconds);
-  gauge("process_start_time_seconds", "Start time of the process, in seconds since 1970.", stats.startTimeSeconds);
-  gauge("process_resident_memory_bytes", "Resident memory in bytes.", stats.residentBytes);
-  gauge("process_virtual_memory_bytes", "Address space in use.", stats.virtualBytes);
-  gauge("process_virtual_memory_max_bytes", "The limit on address space, in bytes.", stats.virtualMaxBytes);
-  gauge("process_open_fds", "File descriptors in use.", stats.openFds);
-  gauge("process_max_fds", "The limit on open file descriptors.", stats.maxFds);
-  const { networkReceivedBytes: received, networkSentBytes: sent } = stats;
-  counter("process_network_receive_bytes_total", "Bytes received over the network.", received);
-  counter("process_network_transmit_bytes_total", "Bytes sent over the network.", sent);
-  const { quantiles, sum, count } = stats.eventLoopDelay;
-  out.family("quorate_event_loop_delay_seconds", "summary", "Event loop delay in seconds.");
-  for (const { quantile, seconds } of quantiles) out.sample(seconds, ["quantile", String(quantile)]);
-  out.sample(sum, [], "_sum").sample(count, [], "_count");
 }
 
 function writeScrapeFamilies(out: Exposition, { scrape }: Metrics): void {

@@ -114,20 +114,13 @@ function writeHealth(out: Exposition, { health }: Metrics, sources: MetricsSourc
   for (const { memberId, alarm } of sources.alarms())
     out.sample(1, ["alarm_type", alarm, "server_id", idToHex(memberId)]);
   health.checks.writeTo(out);
-  if (sources.isOutOfFiles !== undefined) {
-    const help = "1 while this member turns new clients away because of its limit of open files.";
-    out.gauge("quorate_server_out_of_files", help, Number(sources.isOutOfFiles()));
-  }
-  if (sources.problems !== undefined) {
-    const current = sources.problems().map(({ kind }) => kind);
-    out.family("quorate_server_problem", "gauge", "1 while this member has this problem.");
-    for (const kind of PROBLEM_KINDS) out.sample(Number(current.includes(kind)), ["kind", kind]);
-  }
-  if (sources.uncleanStops !== undefined) {
-    const help = "How often this member has started after a kill or a crash in the last hour.";
-    out.gauge("quorate_server_unclean_stops_recent", help, sources.uncleanStops());
-  }
-  if (sources.stall === undefined) return;
+  const filesHelp = "1 while this member turns new clients away because of its limit of open files.";
+  out.gauge("quorate_server_out_of_files", filesHelp, Number(sources.isOutOfFiles()));
+  const current = sources.problems().map(({ kind }) => kind);
+  out.family("quorate_server_problem", "gauge", "1 while this member has this problem.");
+  for (const kind of PROBLEM_KINDS) out.sample(Number(current.includes(kind)), ["kind", kind]);
+  const stopsHelp = "How often this member has started after a kill or a crash in the last hour.";
+  out.gauge("quorate_server_unclean_stops_recent", stopsHelp, sources.uncleanStops());
   out.family(
     "quorate_server_stalled",
     "gauge",
@@ -164,7 +157,7 @@ export function writePeerFamilies(out: Exposition, { network }: Metrics, sources
   const between = (hex: string): Labels => ["Local", local, "Remote", hex];
   out.family("etcd_network_known_peers", "gauge", "1 for each member, this one included; 0 for a removed one.");
   const known = new Map([sources.memberId, ...samples.map(({ id }) => id)].map((id) => [id, 1]));
-  for (const id of sources.removedIds?.() ?? []) known.set(id, 0);
+  for (const id of sources.removedIds()) known.set(id, 0);
   for (const [id, value] of known) out.sample(value, between(idToHex(id)));
   out.family("etcd_network_active_peers", "gauge", "1 for a peer whose connection is up.");
   for (const { hex, isActive } of samples) out.sample(Number(isActive), between(hex));

@@ -1,8 +1,8 @@
 /** Times requests, reads and watch responses. A batch is timed once, so that no request pays for reading the clock. */
 import type { ServiceObserver, Settled } from "@quorate/api";
 import { MEMBER_ERROR_TEXTS } from "@quorate/member";
-import { type Metrics, Operation, operationOf, type RequestKind } from "./metrics.ts";
 import { TurnClock } from "@quorate/telemetry";
+import { type Metrics, Operation, operationOf, type RequestKind } from "./metrics.ts";
 
 const MS = 1_000;
 /** The index of the only operation in the histogram `rangeSeconds`. */

@@ -42,10 +42,10 @@ export interface MetricsSources {
   /** The end of the stored log. */
   lastEntry(): { readonly term: number; readonly index: number };
   pendingProposals(): number;
-  isOutOfFiles?(): boolean;
-  readonly problems?: (() => readonly { readonly kind: string }[]) | undefined;
-  readonly uncleanStops?: (() => number) | undefined;
-  stall?(): Stall | undefined;
+  isOutOfFiles(): boolean;
+  problems(): readonly { readonly kind: string }[];
+  uncleanStops(): number;
+  stall(): Stall | undefined;
   /** Alarm names as in the API: NOSPACE, CORRUPT. */
   alarms(): readonly { readonly memberId: bigint; readonly alarm: string }[];
   authRevision(): number;
@@ -53,15 +53,16 @@ export interface MetricsSources {
   /** The effective quota, after the default is applied. */
   quotaBytes(): number;
   /** Free space on the fullest disk that this member writes to; undefined before the first check. */
-  diskFreeBytes?(): number | undefined;
-  control?(): ControlStats;
-  isCatchingUp?(): boolean;
-  leadership?(): LeadershipStats;
+  diskFreeBytes(): number | undefined;
+  control(): ControlStats;
+  isCatchingUp(): boolean;
+  leadership(): LeadershipStats;
+  /** Undefined without --limits. */
   readonly limits?: (() => LimitsStats) | undefined;
   /** Undefined without an audit policy. */
   readonly isPolicyValid?: (() => boolean) | undefined;
-  repairs?(): RepairStatus;
-  history?(): HistoryStats;
+  repairs(): RepairStatus;
+  history(): HistoryStats;
   /** Undefined without an audit log. */
   readonly audit?: (() => AuditStats) | undefined;
   /** Undefined without TLS. */
@@ -84,31 +85,8 @@ export interface MetricsSources {
   /** Every member but this one. */
   peers(): readonly PeerSample[];
   /** The members that have left the cluster. */
-  removedIds?(): Iterable<bigint>;
+  removedIds(): Iterable<bigint>;
 }
-
-/** The resource usage of this process. Values that the operating system does not report are undefined. */
-export type ProcessStats = {
-  readonly runtimeVersion: string;
-  readonly cpuSeconds: number;
-  /** The start time of the process, in seconds since 1970. */
-  readonly startTimeSeconds: number;
-  readonly residentBytes: number;
-  readonly virtualBytes: number | undefined;
-  readonly virtualMaxBytes: number | undefined;
-  readonly openFds: number | undefined;
-  readonly maxFds: number | undefined;
-  readonly networkReceivedBytes: number | undefined;
-  readonly networkSentBytes: number | undefined;
-  readonly eventLoopDelay: EventLoopDelay;
-};
-
-/** Event loop delay in seconds. Quantiles cover the last minutes; sum and count cover the life of the process. */
-export type EventLoopDelay = {
-  readonly quantiles: readonly { readonly quantile: number; readonly seconds: number }[];
-  readonly sum: number;
-  readonly count: number;
-};
 
 export type HistoryStats = Pick<HistoryKeeper, "isSuperseded" | "label">;
 

@@ -6,7 +6,7 @@ import type { MetricsSources } from "./sources.ts";
 
 export function writeStoreFamilies(out: Exposition, metrics: Metrics, sources: MetricsSources): void {
   writeDisk(out, metrics);
-  const free = sources.diskFreeBytes?.();
+  const free = sources.diskFreeBytes();
   if (free !== undefined) out.gauge("quorate_disk_free_bytes", "Bytes left on the fullest disk of this member.", free);
   writeMvcc(out, metrics, sources);
   writeCompaction(out, metrics);

@@ -1,7 +1,7 @@
 /** Reports the validity periods of a member's certificates, of the CAs that issued them, and of the CAs it trusts. */
 import type { X509Certificate } from "node:crypto";
-import type { CertificateSample } from "../metrics/certificate-families.ts";
 import { type CredentialSource, type Credentials, parseCertificates, validityOf } from "@quorate/tls";
+import type { CertificateSample } from "../metrics/certificate-families.ts";
 
 type Use = CertificateSample["use"];
 type OwnUse = Exclude<Use, "ca" | "trusted-ca">;

@@ -2,30 +2,19 @@
  * The list of a member's current problems, for `status`, the dashboard and the metrics. The list is never stored. Each
  * part of the member knows whether it is failing, and is asked when somebody looks, so no entry outlives its cause.
  */
+
 import { PROBLEM_KINDS, type ProblemKind } from "@quorate/base";
 import { dialFailureOf } from "@quorate/control";
 import { textsOf } from "@quorate/flags";
 import type { TlsFiles } from "@quorate/http";
 import type { HealthReport } from "@quorate/proto";
-import type { DataDir } from "@quorate/storage";
-import type { StructuredLogger } from "@quorate/telemetry";
 import { systemResolver } from "@quorate/tls";
-import type { Config } from "../../config/config.ts";
-import type { MemberServer } from "../../member/node-member-server.ts";
+import type { ServerContext } from "../../context.ts";
+import type { NodeMember } from "../../member/node-member-server.ts";
 import { DataDirCheck } from "./node-data-dir-check.ts";
 import { settingsSampler } from "./node-settings.ts";
 import { PeerDenials } from "./peer-denials.ts";
 import { PeerUrlCheck } from "./peer-url-check.ts";
-
-export type ProblemDeps = {
-  readonly dir: DataDir;
-  readonly logger: StructuredLogger;
-  readonly isDisposable?: boolean | undefined;
-  readonly acceptsOtherPeerUrls?: boolean | undefined;
-  readonly tlsFiles: Readonly<Record<"client" | "peer", TlsFiles | undefined>>;
-  readonly isTracingFailing: () => boolean;
-  readonly uncleanStops: { readonly recent: number };
-};
 
 type RuleFiles = Readonly<Record<"limitsFile" | "auditPolicy", { isValid(): boolean } | undefined>>;
 
@@ -36,17 +25,22 @@ const MIN_UNCLEAN_STOPS = 3;
 
 export class MemberProblems {
   readonly denials: PeerDenials;
-  readonly #member: MemberServer;
-  readonly #deps: ProblemDeps & RuleFiles;
+  readonly #member: NodeMember;
+  readonly #context: ServerContext;
+  readonly #ruleFiles: RuleFiles;
+  readonly #tlsFiles: Readonly<Record<"client" | "peer", TlsFiles | undefined>>;
   readonly #dataDir: DataDirCheck;
   readonly #peerUrls: PeerUrlCheck;
   readonly #settings: () => HealthReport["settings"];
 
-  constructor(member: MemberServer, config: Config, deps: ProblemDeps & RuleFiles) {
-    const { dir, logger } = deps;
+  constructor(member: NodeMember, context: ServerContext, ruleFiles: RuleFiles) {
+    const { config, logger, listeners, peerTls } = context;
+    const { dir, hooks } = context.process;
     this.#member = member;
-    this.#deps = deps;
-    this.#settings = settingsSampler(member, config, deps.tlsFiles);
+    this.#context = context;
+    this.#ruleFiles = ruleFiles;
+    this.#tlsFiles = { client: listeners.tlsFiles, peer: peerTls?.files };
+    this.#settings = settingsSampler(member, config, this.#tlsFiles);
     this.#dataDir = new DataDirCheck(dir, () => member.backend.file, logger);
     this.denials = new PeerDenials({
       now: () => performance.now(),
@@ -54,14 +48,15 @@ export class MemberProblems {
       isDialledBy: (id) => member.transport.isDialledBy(id),
     });
     this.#peerUrls = new PeerUrlCheck({
-      configured: config.hasGivenPeerUrls && !deps.acceptsOtherPeerUrls ? textsOf(config.initialAdvertisePeerUrls) : [],
+      configured:
+        config.hasGivenPeerUrls && !hooks.acceptsOtherPeerUrls ? textsOf(config.initialAdvertisePeerUrls) : [],
       listed: () => member.machine.parts.cluster.members.get(member.memberId)?.peerUrls,
       addressesOf: (host) => systemResolver.addressesOf(host),
       logger,
     });
     void this.#peerUrls.check();
     member.sharedTimers.every(CHECK_MS, () => {
-      if (deps.isDisposable !== true) void this.#dataDir.check();
+      if (hooks.isDisposable !== true) void this.#dataDir.check();
       void this.#peerUrls.check();
     });
   }
@@ -86,7 +81,8 @@ export class MemberProblems {
 
   /** Returns for each kind whether the member has that problem, with which peers, or its amount (0 for none). */
   #ask(): Record<ProblemKind, boolean | bigint[] | number> {
-    const { tlsFiles, limitsFile, auditPolicy, isTracingFailing, uncleanStops } = this.#deps;
+    const [tlsFiles, { limitsFile, auditPolicy }] = [this.#tlsFiles, this.#ruleFiles];
+    const { uncleanStops } = this.#context.process;
     const { machine, transport, repairMonitor, resources, etcdCopy, unwrittenFiles, leadership } = this.#member;
     const ids = [...machine.parts.cluster.members.keys()];
     const connected = ids.filter((id) => transport.activeSince(id) !== undefined);
@@ -113,7 +109,7 @@ export class MemberProblems {
       checkpoint: unwrittenFiles.checkpoint,
       etcd_copy: etcdCopy.isFailing,
       history_file: unwrittenFiles.history,
-      tracing: isTracingFailing(),
+      tracing: this.#context.tracing?.isFailing === true,
       client_memory: resources.clientMemory.shortage,
       slow_disk: leadership.meter.slowSyncMs,
       unclean_stops: uncleanStops.recent >= MIN_UNCLEAN_STOPS && uncleanStops.recent,

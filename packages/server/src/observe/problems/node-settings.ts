@@ -11,14 +11,14 @@ import type { SettingReport } from "@quorate/proto";
 import type { RevokedSerials } from "@quorate/tls";
 import type { AuthTokenKind } from "../../config/auth.ts";
 import type { AutoCompaction, Config } from "../../config/config.ts";
-import type { MemberServer } from "../../member/node-member-server.ts";
+import type { NodeMember } from "../../member/node-member-server.ts";
 
 /** Each revocation list is described once, because it may be long. */
 const described = new WeakMap<RevokedSerials, string>();
 
 /** Returns a function that lists the current settings, without those that have no effect on this member. */
 export function settingsSampler(
-  member: MemberServer,
+  member: NodeMember,
   config: Config,
   files: Readonly<Record<"client" | "peer", TlsFiles | undefined>>,
 ): () => SettingReport[] {

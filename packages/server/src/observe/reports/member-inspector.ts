@@ -29,6 +29,8 @@ import {
   type ReportedMember,
   type WriteTrace,
 } from "@quorate/proto";
+import { TraceRecorder } from "../write-trace/trace-recorder.ts";
+import { traceWrite } from "../write-trace/write-tracer.ts";
 import { loadAsker, warningsAsker } from "./forwarded-reports.ts";
 import { InspectedPeers, type PeerResult, type PeersDeps } from "./inspected-peers.ts";
 import { MemberReporter, type ReporterDeps } from "./member-reporter.ts";
@@ -43,8 +45,6 @@ import {
 } from "./peer-endpoints.ts";
 import { anyPeerAcceptsWrites } from "./peer-writes.ts";
 import type { InspectedMember } from "./ports.ts";
-import { TraceRecorder } from "../write-trace/trace-recorder.ts";
-import { traceWrite } from "../write-trace/write-tracer.ts";
 
 const REPORT_TIMEOUT_MS = 1_000;
 /** The timeout for a call that is forwarded to another member. It is long enough to defragment a large backend. */

@@ -13,7 +13,7 @@ import {
   type RaftReport,
   type RoleChange,
 } from "@quorate/proto";
-import { type Histogram } from "@quorate/telemetry";
+import type { Histogram } from "@quorate/telemetry";
 import { type Metrics, Operation } from "../metrics/metrics.ts";
 import { summarize } from "./entry-summary.ts";
 import { LoadRing, type LoadSources, samplePeriodMs } from "./load-ring.ts";

@@ -17,8 +17,8 @@ import {
   MaintenanceService,
   WarningsService,
 } from "@quorate/proto";
-import type { MemberReporter } from "./member-reporter.ts";
 import type { Recording, TraceRecorder } from "../write-trace/trace-recorder.ts";
+import type { MemberReporter } from "./member-reporter.ts";
 
 export const REPORT_PATH: string = `${INSPECT_PATH}/report`;
 /** Send this body to `REPORT_PATH` to add the last 15 minutes of load to the report. Older releases ignore the body. */

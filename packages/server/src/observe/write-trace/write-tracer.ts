@@ -16,10 +16,10 @@ import {
   TracePoint,
   type WriteTrace,
 } from "@quorate/proto";
-import { type Alignment, alignClocks, type TimedMessage } from "./align-clocks.ts";
 import type { InspectedPeers } from "../reports/inspected-peers.ts";
 import { BEGIN_TRACE_PATH, END_TRACE_PATH, TRACE_KEY_PREFIX } from "../reports/peer-endpoints.ts";
 import type { InspectedMember } from "../reports/ports.ts";
+import { type Alignment, alignClocks, type TimedMessage } from "./align-clocks.ts";
 import { COMPLETION_MS, RECEIVED, type Recording, SENT, type TraceRecorder } from "./trace-recorder.ts";
 
 const VALUE = bytesFromLatin1("Trace a write");
