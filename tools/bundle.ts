@@ -53,7 +53,7 @@ const libraries = {
   replicate: "replicate/library",
 };
 /** Imported on first use, from beside the importing file. */
-const lazy = { "node-service-connection": "server/discovery/node-service-connection" };
+const lazy = { "node-service-connection": "server/start/discovery/node-service-connection" };
 /** Threads are found beside the file that starts them, by the name of their module. */
 const threads = ["storage", "server"].flatMap((name) =>
   readdirSync(join(PACKAGES, name, "src"), { recursive: true, encoding: "utf8" })

@@ -1,20 +1,20 @@
 /** The scenarios: which rows each one measures, and how often. */
 
-import { largeStoreCalls, smallStoreCalls } from "./calls.ts";
-import { endurance, repeatedCompaction } from "./compaction.ts";
-import { deployed } from "./deployed.ts";
-import { distantVoters } from "./distant-voters.ts";
-import { everyday, everydayWithSlowSyncs } from "./everyday.ts";
-import { fresh, silentLeader } from "./fresh.ts";
-import { kubernetes, steady, steadyRate } from "./kubernetes.ts";
-import { largeStore, manyBytes, manyKeys, newMember, restartedStore, start } from "./large-store.ts";
-import { longValues } from "./long-values.ts";
-import { neighbours } from "./neighbours.ts";
-import { atRest } from "./rest.ts";
 import { type RowName, rowsNamed } from "./rows.ts";
 import { loop, memory, one, three, timeouts } from "./scenarios.ts";
-import { secured } from "./secured.ts";
 import type { Turn } from "./turn.ts";
+import { largeStoreCalls, smallStoreCalls } from "./workloads/calls.ts";
+import { endurance, repeatedCompaction } from "./workloads/compaction.ts";
+import { deployed } from "./workloads/deployed.ts";
+import { distantVoters } from "./workloads/distant-voters.ts";
+import { everyday, everydayWithSlowSyncs } from "./workloads/everyday.ts";
+import { fresh, silentLeader } from "./workloads/fresh.ts";
+import { kubernetes, steady, steadyRate } from "./workloads/kubernetes.ts";
+import { largeStore, manyBytes, manyKeys, newMember, restartedStore, start } from "./workloads/large-store.ts";
+import { longValues } from "./workloads/long-values.ts";
+import { neighbours } from "./workloads/neighbours.ts";
+import { atRest } from "./workloads/rest.ts";
+import { secured } from "./workloads/secured.ts";
 
 export type Scenario = {
   readonly name: string;

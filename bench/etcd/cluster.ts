@@ -7,10 +7,10 @@ import { join } from "node:path";
 import { LabClient, LabCluster, type LabMember, tlsFlags } from "@quorate/harness";
 import { ClusterService, KVService, newMemberAddRequest, newRangeRequest, type StatusResponse } from "@quorate/proto";
 import { type CertificateAuthority, cpuSeconds, freePort, removeFolder, type SlowLink } from "@quorate/testkit";
-import { keyOf } from "./keys.ts";
 import { type Memory, memoryOf } from "./process-figures.ts";
-import { BRIEF, revisionOf, statusOf } from "./queries.ts";
 import type { System } from "./systems.ts";
+import { keyOf } from "./workloads/keys.ts";
+import { BRIEF, revisionOf, statusOf } from "./workloads/queries.ts";
 
 /** Both limits allow for a store of tens of gigabytes. */
 const READY_WITHIN_MS = 600_000;

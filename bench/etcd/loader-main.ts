@@ -1,14 +1,21 @@
 /** The process of one load. Its arguments are the load's name and its job as JSON; it prints the result as JSON. */
 
-import { compactBusy, compactOften, fillForCalls, saveSnapshot, timeCall } from "./call-loads.ts";
-import { compactAgain, endure } from "./compaction-loads.ts";
-import { fillListed, grantLeases, listAll, renewLeases, resumeWatchers, writeHistory } from "./deployed-loads.ts";
-import { everydayLoad } from "./everyday-load.ts";
-import { compactAtFullSpeed, kubernetesWrites, steadyState } from "./kubernetes-loads.ts";
 import { fill, oneAtATime, put, putAtRate, scan, watch } from "./loads.ts";
 import { fillObjects } from "./objects.ts";
-import { watchAndList, writeSteadily } from "./replica-loads.ts";
-import { changingTimeouts } from "./timeout-load.ts";
+import { compactBusy, compactOften, fillForCalls, saveSnapshot, timeCall } from "./workloads/call-loads.ts";
+import { compactAgain, endure } from "./workloads/compaction-loads.ts";
+import {
+  fillListed,
+  grantLeases,
+  listAll,
+  renewLeases,
+  resumeWatchers,
+  writeHistory,
+} from "./workloads/deployed-loads.ts";
+import { everydayLoad } from "./workloads/everyday-load.ts";
+import { compactAtFullSpeed, kubernetesWrites, steadyState } from "./workloads/kubernetes-loads.ts";
+import { watchAndList, writeSteadily } from "./workloads/replica-loads.ts";
+import { changingTimeouts } from "./workloads/timeout-load.ts";
 
 export type Loads = {
   readonly changingTimeouts: typeof changingTimeouts;

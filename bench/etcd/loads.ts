@@ -1,11 +1,11 @@
 /** The basic loads that h2load cannot generate: many keys, a fixed rate, pages and watches. Each runs in its own process (loader-main.ts). */
 import { compareBytes, freeBytes } from "@quorate/base";
 import { percentile } from "../measure.ts";
-import { Connections, PUT, RANGE, runWorkers, secondsSince, type Target, TXN } from "./connections.ts";
-import { KEY_BYTES, keyOf } from "./keys.ts";
 import { PutBatches, Puts, pageOf, singleGet, singlePut, VALUE_BYTES, watchAll } from "./messages.ts";
 import { startPacer } from "./pacer-main.ts";
 import { WatchStream } from "./watch-stream.ts";
+import { Connections, PUT, RANGE, runWorkers, secondsSince, type Target, TXN } from "./workloads/connections.ts";
+import { KEY_BYTES, keyOf } from "./workloads/keys.ts";
 
 /** etcd accepts 128 operations in a transaction by default. */
 const FILL_BATCH_PUTS = 100;

@@ -6,7 +6,6 @@ import { messageOf } from "@quorate/base";
 import { freeBytesNow } from "@quorate/storage";
 import { removeFolder } from "@quorate/testkit";
 import { SCENARIOS } from "./catalogue.ts";
-import { probeDisk } from "./disk.ts";
 import { Figures } from "./figures.ts";
 import { parseOptions } from "./options.ts";
 import { currentCommit, describeMachine, machineText, PAGE, textTable, writeHeadlines, writePage } from "./report.ts";
@@ -15,6 +14,7 @@ import { listRows, ROWS, type RowName, rowsNamed, withSize } from "./rows.ts";
 import type { Scale } from "./scale.ts";
 import { findEntrants } from "./sides.ts";
 import { findH2load, findSubject, PlainError } from "./systems.ts";
+import { probeDisk } from "./workloads/disk.ts";
 
 /** Free disk space per byte of values: the backend, the WAL and a reserve. */
 const DISK_FACTOR = 1.5;

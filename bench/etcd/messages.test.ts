@@ -12,9 +12,9 @@ import {
   newTxnResponse,
   type RequestOp,
 } from "@quorate/proto";
-import { keyOf, NAMESPACE_GROUPS, namespaceGroup } from "./keys.ts";
 import { fillBatches } from "./loads.ts";
 import { GuardedPuts, PutBatches, Puts, succeededAt, VALUE_BYTES } from "./messages.ts";
+import { keyOf, NAMESPACE_GROUPS, namespaceGroup } from "./workloads/keys.ts";
 
 const keysOf = (ops: RequestOp[]): unknown[] =>
   ops.map(({ request }) => request?.kind !== "requestTxn" && request?.value.key);

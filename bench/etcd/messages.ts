@@ -16,7 +16,7 @@ import {
   type RequestOp,
   sizeNumber,
 } from "@quorate/proto";
-import { ALL_KEYS, KEY_BYTES, keyOf, overwriteKey } from "./keys.ts";
+import { ALL_KEYS, KEY_BYTES, keyOf, overwriteKey } from "./workloads/keys.ts";
 
 export const VALUE_BYTES = 256;
 /** The key of the loads that use only one. It is outside `ALL_KEYS`. */

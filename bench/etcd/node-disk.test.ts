@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { buildSlowSync } from "@quorate/harness";
 import { skipWithoutLinux, tempFolder } from "@quorate/testkit";
 import { bytesWritten, deviceName } from "./block-device.ts";
-import { probeDisk } from "./disk.ts";
+import { probeDisk } from "./workloads/disk.ts";
 
 test("a device's numbers may exceed a byte", () => {
   assert.equal(deviceName(0xfe00n), "254:0");

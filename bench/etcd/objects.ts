@@ -5,11 +5,11 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { decodeUtf8, Prng } from "@quorate/base";
 import { decodeRangeResponse, decodeTxnResponse, encodeRangeRequest, newRangeRequest } from "@quorate/proto";
-import { Connections, RANGE, runEach, runWorkers, secondsSince, type Target, TXN } from "./connections.ts";
-import { ALL_KEYS, keyOf } from "./keys.ts";
 import { GuardedPuts, PutBatches, succeededAt, watchAll } from "./messages.ts";
 import { WatchStream } from "./watch-stream.ts";
 import { checkUpdates } from "./watch-tally.ts";
+import { Connections, RANGE, runEach, runWorkers, secondsSince, type Target, TXN } from "./workloads/connections.ts";
+import { ALL_KEYS, keyOf } from "./workloads/keys.ts";
 
 /** Concurrent writes. */
 const WORKERS = 200;

@@ -10,10 +10,7 @@ import { parseArgs } from "node:util";
 import { removeFolder } from "@quorate/testkit";
 import { Cluster, LARGE_QUOTA } from "./cluster.ts";
 import { selfTimes } from "./cpu-profile.ts";
-import { kubernetesLoad } from "./kubernetes.ts";
-import { filledAndStopped, writtenTwice } from "./large-store.ts";
 import { runLoad } from "./loader.ts";
-import { PUT_1M, PUT_10K } from "./long-values.ts";
 import { QUICK } from "./scale.ts";
 import {
   CONNECTIONS,
@@ -28,6 +25,9 @@ import {
 } from "./scenarios.ts";
 import { findH2load, findSubject, PlainError } from "./systems.ts";
 import type { LoadTurn } from "./turn.ts";
+import { kubernetesLoad } from "./workloads/kubernetes.ts";
+import { filledAndStopped, writtenTwice } from "./workloads/large-store.ts";
+import { PUT_1M, PUT_10K } from "./workloads/long-values.ts";
 
 const DEFAULT_SECONDS = 10;
 const DEFAULT_TOP = 25;

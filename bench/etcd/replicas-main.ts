@@ -7,12 +7,12 @@ import { parseArgs } from "node:util";
 import { LabClient } from "@quorate/harness";
 import { removeFolder, tempFolder } from "@quorate/testkit";
 import { Cluster, pidOf } from "./cluster.ts";
-import { ONE_WAY_MS, withDistantReplicas } from "./distant-replicas.ts";
 import { median } from "./figures.ts";
 import { runLoad } from "./loader.ts";
-import { revisionOf } from "./queries.ts";
-import type { Mix, Read, Written } from "./replica-loads.ts";
 import { findSubject, PlainError } from "./systems.ts";
+import { ONE_WAY_MS, withDistantReplicas } from "./workloads/distant-replicas.ts";
+import { revisionOf } from "./workloads/queries.ts";
+import type { Mix, Read, Written } from "./workloads/replica-loads.ts";
 
 const DEFAULTS = { rounds: 3, "warm-up": 8, seconds: 20, keys: 50_000, watchers: 5_000, writes: 50, lists: 50 };
 const PHASES = ["voters", "replicas", "frozen"] as const;

@@ -1,16 +1,16 @@
 /** The scenarios with small values and small stores, and the loads that other scenarios and the profiler share with them. */
 import { LabClient } from "@quorate/harness";
 import type { Cluster } from "./cluster.ts";
-import { PUT, RANGE } from "./connections.ts";
 import { type H2loadJob, h2loadLatency, h2loadThroughput, type Latency } from "./h2load.ts";
 import { runLoad } from "./loader.ts";
 import type { DataSet } from "./loads.ts";
 import { isNodeProgram, recordLoopDelay, withLoopSampler } from "./loop-delay.ts";
 import { singleGet, singlePut, VALUE_BYTES } from "./messages.ts";
-import { BRIEF, revisionOf } from "./queries.ts";
 import type { RowName } from "./rows.ts";
 import { leadInSeconds } from "./scale.ts";
 import { type LoadTurn, settle, type Turn, withCluster } from "./turn.ts";
+import { PUT, RANGE } from "./workloads/connections.ts";
+import { BRIEF, revisionOf } from "./workloads/queries.ts";
 
 export const CONNECTIONS = 100;
 export const STREAMS = 10;

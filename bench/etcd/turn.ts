@@ -1,12 +1,12 @@
 /** What a scenario gets for one system's turn, and the steps that all scenarios share. */
 import { setTimeout as delay } from "node:timers/promises";
 import { Cluster, type ClusterOptions } from "./cluster.ts";
-import type { Disk } from "./disk.ts";
 import type { Figures } from "./figures.ts";
 import type { RowName } from "./rows.ts";
 import type { Scale } from "./scale.ts";
 import type { Side } from "./sides.ts";
 import type { System } from "./systems.ts";
+import type { Disk } from "./workloads/disk.ts";
 
 /** Both systems commit their buffered changes every 100 ms. */
 const SETTLE_MS = 1_000;

@@ -3,11 +3,11 @@ import { hasCode } from "@quorate/base";
 import type { Auth, Permission } from "@quorate/client";
 import { mapFew } from "../keys/reader.ts";
 
-export type CallRecord = { readonly name: string; readonly roles: readonly string[] };
+export type Account = { readonly name: string; readonly roles: readonly string[] };
 export type Role = { readonly name: string; readonly permissions: readonly Permission[] };
 export type Accounts = {
   readonly isEnabled: boolean;
-  readonly users: readonly CallRecord[];
+  readonly users: readonly Account[];
   readonly roles: readonly Role[];
 };
 
@@ -45,11 +45,7 @@ export function holdersOf({ users }: Accounts, role: string): string[] {
  * Returns whether the page is logged in as `user`. With a client certificate, the page may not know its user's name.
  * The result is then "perhaps" for every user with the root role.
  */
-export function isSelf(
-  { isEnabled }: Accounts,
-  user: CallRecord,
-  ownName: string | undefined,
-): "yes" | "perhaps" | "no" {
+export function isSelf({ isEnabled }: Accounts, user: Account, ownName: string | undefined): "yes" | "perhaps" | "no" {
   if (!isEnabled) return "no";
   if (ownName !== undefined) return ownName === user.name ? "yes" : "no";
   return user.roles.includes(ROOT) ? "perhaps" : "no";

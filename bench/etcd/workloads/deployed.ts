@@ -1,12 +1,12 @@
 /** Measures three members as they are deployed, with mutual TLS and probes, under leases, resuming watchers and lists. */
 import { LabClient, writeIn } from "@quorate/harness";
 import { createCertificateAuthority } from "@quorate/testkit";
-import type { Cluster } from "./cluster.ts";
+import type { Cluster } from "../cluster.ts";
+import { runLoad } from "../loader.ts";
+import type { RowName } from "../rows.ts";
+import { type Turn, withFilledCluster } from "../turn.ts";
 import type { Deployment } from "./deployed-phase.ts";
-import { runLoad } from "./loader.ts";
 import { revisionOf } from "./queries.ts";
-import type { RowName } from "./rows.ts";
-import { type Turn, withFilledCluster } from "./turn.ts";
 
 const LEASE_ROWS: readonly RowName[] = ["lease-cpu", "lease-p99"];
 const RESUME_ROWS: readonly RowName[] = ["resume-cpu", "resume-time"];

@@ -15,10 +15,10 @@ import {
   type PutRequest,
   WatchService,
 } from "@quorate/proto";
+import { WatchTally } from "../watch-tally.ts";
 import { type Connections, GRANT, PUT, RANGE, runEach, runWorkers, TXN } from "./connections.ts";
 import { type Deployment, type Measured, Phase } from "./deployed-phase.ts";
 import { LIST_PAGE, list } from "./list.ts";
-import { WatchTally } from "./watch-tally.ts";
 
 /** Each lease is renewed, each watcher resumes and each list is read once in this time. */
 const PERIOD_SECONDS = 5;

@@ -3,12 +3,12 @@ import { setTimeout as delay } from "node:timers/promises";
 import { messageOf, Prng } from "@quorate/base";
 import { LabClient, put } from "@quorate/harness";
 import { encodePutRequest, KVService, newPutRequest } from "@quorate/proto";
-import { percentile } from "../measure.ts";
+import { percentile } from "../../measure.ts";
+import { PutBatches, VALUE_BYTES } from "../messages.ts";
+import { dueTimes, runAt } from "../schedule.ts";
 import { Connections, millisecondsOf, PUT, type Target, TXN } from "./connections.ts";
 import { keyOf } from "./keys.ts";
-import { PutBatches, VALUE_BYTES } from "./messages.ts";
 import { BRIEF, LONG, revisionOf } from "./queries.ts";
-import { dueTimes, runAt } from "./schedule.ts";
 
 /** With its key, a value of this size fills one page of either backend, so that a gigabyte fits the default quota. */
 export const OBJECT_BYTES = 3_900;

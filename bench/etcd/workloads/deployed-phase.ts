@@ -3,11 +3,11 @@ import { Agent } from "node:http";
 import { setTimeout as delay } from "node:timers/promises";
 import { Prng } from "@quorate/base";
 import { cpuSeconds, request } from "@quorate/testkit";
-import { percentile } from "../measure.ts";
+import { percentile } from "../../measure.ts";
+import { singleGet, singlePut, VALUE_BYTES } from "../messages.ts";
+import type { Scale } from "../scale.ts";
+import { dueTimes, runAt } from "../schedule.ts";
 import { Connections, millisecondsOf, PUT, RANGE, runWorkers, type Target } from "./connections.ts";
-import { singleGet, singlePut, VALUE_BYTES } from "./messages.ts";
-import type { Scale } from "./scale.ts";
-import { dueTimes, runAt } from "./schedule.ts";
 
 const PROBE_EVERY_SECONDS = 10;
 /** A whole page of a list fits into this window, so flow control does not pace the member. */

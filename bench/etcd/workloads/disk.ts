@@ -1,7 +1,7 @@
 /** Finds what the everyday rows need of the disk, and which rows this machine cannot measure. */
 import { buildSlowSync, type Wrapper } from "@quorate/harness";
-import { findDeviceStats } from "./block-device.ts";
-import { type RowName, rowsNamed } from "./rows.ts";
+import { findDeviceStats } from "../block-device.ts";
+import { type RowName, rowsNamed } from "../rows.ts";
 
 const DEVICE_ROWS: readonly RowName[] = ["load-disk", "quiet-disk", "slow-load-disk", "slow-quiet-disk"];
 

@@ -2,12 +2,12 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { LabClient } from "@quorate/harness";
 import { KVService, newRangeRequest } from "@quorate/proto";
-import { percentile } from "../measure.ts";
+import { percentile } from "../../measure.ts";
+import { Objects, type ObjectsOptions } from "../objects.ts";
+import { memoryOf } from "../process-figures.ts";
 import { Connections, runEach, secondsSince } from "./connections.ts";
 import { NAMESPACE_GROUPS, namespaceGroup } from "./keys.ts";
 import { LIST_PAGE, list } from "./list.ts";
-import { Objects, type ObjectsOptions } from "./objects.ts";
-import { memoryOf } from "./process-figures.ts";
 import { LONG, statusOf } from "./queries.ts";
 
 const LIST_EVERY_MS = 1_000;

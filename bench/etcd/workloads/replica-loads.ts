@@ -12,12 +12,12 @@ import {
   newWatchCreateRequest,
 } from "@quorate/proto";
 import { cpuSeconds } from "@quorate/testkit";
-import { percentile } from "../measure.ts";
+import { percentile } from "../../measure.ts";
+import { dueTimes, runAt } from "../schedule.ts";
+import { WatchStream } from "../watch-stream.ts";
 import { Connections, millisecondsOf, PUT, secondsSince } from "./connections.ts";
 import { groupOf, keyOf, NAMESPACE_GROUPS, namespaceGroup } from "./keys.ts";
 import { list } from "./list.ts";
-import { dueTimes, runAt } from "./schedule.ts";
-import { WatchStream } from "./watch-stream.ts";
 
 const WATCHERS_PER_STREAM = 10;
 

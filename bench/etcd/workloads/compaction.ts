@@ -1,13 +1,13 @@
 /** Measures compactions that remove a small part of a large store, on three members under writes. */
 import { LabClient } from "@quorate/harness";
-import { type Cluster, quotaFlags } from "./cluster.ts";
+import { type Cluster, quotaFlags } from "../cluster.ts";
+import { runLoad } from "../loader.ts";
+import { MIB } from "../process-figures.ts";
+import { fillLoad } from "../scenarios.ts";
+import { settle, type Turn, withCluster, withFilledCluster } from "../turn.ts";
 import { compactAll, OBJECT_BYTES } from "./compaction-loads.ts";
 import { LARGE_VALUE_BYTES } from "./large-store.ts";
-import { runLoad } from "./loader.ts";
-import { MIB } from "./process-figures.ts";
 import { statusOf } from "./queries.ts";
-import { fillLoad } from "./scenarios.ts";
-import { settle, type Turn, withCluster, withFilledCluster } from "./turn.ts";
 
 /** Up to this size, the default quota of 2 GiB is enough and the members need no flag. */
 const DEFAULT_QUOTA_GB = 1;

@@ -16,9 +16,9 @@ import {
   PREFACE,
   writeFrameHeader,
 } from "@quorate/grpc/testing";
+import { framed } from "../h2load.ts";
+import { singleGet, singlePut } from "../messages.ts";
 import { PUT, RANGE, secondsSince } from "./connections.ts";
-import { framed } from "./h2load.ts";
-import { singleGet, singlePut } from "./messages.ts";
 
 /** This is far more than an HPACK table or a server's cache holds. */
 const TIMEOUTS = 4_096;

@@ -1,11 +1,11 @@
 /** Measures the single calls that backup jobs, operators and Kubernetes make, on a small and on a large store. */
 import { dirname, join } from "node:path";
 import { commandOutput } from "@quorate/testkit";
-import type { Cluster } from "./cluster.ts";
+import type { Cluster } from "../cluster.ts";
+import { runLoad } from "../loader.ts";
+import { LARGE_CALLS, SMALL_CALLS, type TimedCall } from "../rows.ts";
+import { type Turn, withFilledCluster } from "../turn.ts";
 import { millisecondsOf } from "./connections.ts";
-import { runLoad } from "./loader.ts";
-import { LARGE_CALLS, SMALL_CALLS, type TimedCall } from "./rows.ts";
-import { type Turn, withFilledCluster } from "./turn.ts";
 
 export function smallStoreCalls(turn: Turn): AsyncGenerator<void, void> {
   return withFilledCluster(turn, { members: 3 }, filler(turn, "small"), async ({ leaderPort: port }, round) => {

@@ -1,8 +1,8 @@
 /** Three members under the loads that imitate Kubernetes. */
-import { type Cluster, LARGE_QUOTA } from "./cluster.ts";
-import { runLoad } from "./loader.ts";
-import { MIB } from "./process-figures.ts";
-import { type LoadTurn, type Turn, withCluster, withFilledCluster } from "./turn.ts";
+import { type Cluster, LARGE_QUOTA } from "../cluster.ts";
+import { runLoad } from "../loader.ts";
+import { MIB } from "../process-figures.ts";
+import { type LoadTurn, type Turn, withCluster, withFilledCluster } from "../turn.ts";
 
 const CONNECTIONS = 10;
 const WRITTEN = { objects: 10_000, valueBytes: [2_000, 2_000], watchers: 1 } as const;

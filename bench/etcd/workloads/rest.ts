@@ -1,8 +1,8 @@
 /** The CPU time of three members that get no requests: right after their start, and once they have settled. */
 import { setTimeout as delay } from "node:timers/promises";
-import { threadNanoseconds } from "./process-figures.ts";
-import type { RowName } from "./rows.ts";
-import { type Turn, withCluster } from "./turn.ts";
+import { threadNanoseconds } from "../process-figures.ts";
+import type { RowName } from "../rows.ts";
+import { type Turn, withCluster } from "../turn.ts";
 
 /** A thread's time can no longer be read once it has exited, so it is sampled during the period. */
 const SAMPLE_MS = 1_000;

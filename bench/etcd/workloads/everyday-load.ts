@@ -6,13 +6,13 @@ import { setTimeout as delay } from "node:timers/promises";
 import { Prng } from "@quorate/base";
 import { encodeCompactionRequest, encodeRangeRequest, newRangeRequest } from "@quorate/proto";
 import { cpuSeconds } from "@quorate/testkit";
-import { percentile } from "../measure.ts";
-import { bytesWritten } from "./block-device.ts";
+import { percentile } from "../../measure.ts";
+import { bytesWritten } from "../block-device.ts";
+import { Objects } from "../objects.ts";
+import { memoryOf } from "../process-figures.ts";
+import { dueTimes, runAt } from "../schedule.ts";
 import { COMPACT, millisecondsOf, RANGE, type Target } from "./connections.ts";
 import { keyOf } from "./keys.ts";
-import { Objects } from "./objects.ts";
-import { memoryOf } from "./process-figures.ts";
-import { dueTimes, runAt } from "./schedule.ts";
 
 const OBJECTS = { objects: 5_000, valueBytes: [4_096, 4_096], hasRandomValues: true, watchers: 1 } as const;
 const WRITES_PER_SECOND = 150;

@@ -1,17 +1,17 @@
 /** The scenarios with a large store: filling it, its memory, restarts, compaction, and sending it to a new member. */
 import { LabClient } from "@quorate/harness";
 import { KVService, newRangeRequest } from "@quorate/proto";
-import { Cluster, LARGE_QUOTA, quotaFlags } from "./cluster.ts";
+import { Cluster, LARGE_QUOTA, quotaFlags } from "../cluster.ts";
+import { runLoad } from "../loader.ts";
+import type { DataSet } from "../loads.ts";
+import { recordLoopDelay, withLoopSampler } from "../loop-delay.ts";
+import { MIB } from "../process-figures.ts";
+import { fillLoad, STREAMS, writtenOnce } from "../scenarios.ts";
+import { settle, type Turn, withCluster, withFilledCluster } from "../turn.ts";
 import { compactAll } from "./compaction-loads.ts";
 import { secondsSince } from "./connections.ts";
 import { ALL_KEYS } from "./keys.ts";
-import { runLoad } from "./loader.ts";
-import type { DataSet } from "./loads.ts";
-import { recordLoopDelay, withLoopSampler } from "./loop-delay.ts";
-import { MIB } from "./process-figures.ts";
 import { LONG, statusOf } from "./queries.ts";
-import { fillLoad, STREAMS, writtenOnce } from "./scenarios.ts";
-import { settle, type Turn, withCluster, withFilledCluster } from "./turn.ts";
 
 const SMALL_VALUE_BYTES = 100;
 export const LARGE_VALUE_BYTES = 16_000;

@@ -1,8 +1,8 @@
 /** Puts of long values, where copies, checksums and the disk dominate the cost per call. */
-import { LARGE_QUOTA } from "./cluster.ts";
-import { singlePut } from "./messages.ts";
-import { type PutShape, putLoad, warmUp } from "./scenarios.ts";
-import { type Turn, withCluster } from "./turn.ts";
+import { LARGE_QUOTA } from "../cluster.ts";
+import { singlePut } from "../messages.ts";
+import { type PutShape, putLoad, warmUp } from "../scenarios.ts";
+import { type Turn, withCluster } from "../turn.ts";
 
 export const PUT_10K: PutShape = { request: singlePut(10_000), connections: 100, streams: 1 };
 export const PUT_1M: PutShape = { request: singlePut(1_000_000), connections: 8, streams: 1 };

@@ -1,10 +1,10 @@
 /** Puts to three voters in different regions, with the timeouts that the manual advises for that distance. */
 import { SlowLink } from "@quorate/testkit";
-import { LARGE_QUOTA } from "./cluster.ts";
+import { LARGE_QUOTA } from "../cluster.ts";
+import { singlePut } from "../messages.ts";
+import { type PutShape, putLoad } from "../scenarios.ts";
+import { type Turn, withCluster } from "../turn.ts";
 import { PUT_1M } from "./long-values.ts";
-import { singlePut } from "./messages.ts";
-import { type PutShape, putLoad } from "./scenarios.ts";
-import { type Turn, withCluster } from "./turn.ts";
 
 const ROUND_TRIP_MS = 150;
 const FLAGS = [...LARGE_QUOTA, `--heartbeat-interval=${ROUND_TRIP_MS}`, `--election-timeout=${10 * ROUND_TRIP_MS}`];

@@ -2,12 +2,12 @@
 import { randomInt } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
 import { LabClient } from "@quorate/harness";
-import { Cluster } from "./cluster.ts";
+import { Cluster } from "../cluster.ts";
+import { singlePut } from "../messages.ts";
+import { lonePuts } from "../scenarios.ts";
+import { settle, type Turn } from "../turn.ts";
 import { PUT } from "./connections.ts";
-import { singlePut } from "./messages.ts";
 import { BRIEF } from "./queries.ts";
-import { lonePuts } from "./scenarios.ts";
-import { settle, type Turn } from "./turn.ts";
 
 /**
  * Writes do not wait for each other: one that was lost with the leader says nothing about when the next is accepted.

@@ -1,9 +1,9 @@
 /** Three members with default flags on an ordinary day, on this disk or with slow syncs. */
 import { assert } from "@quorate/base";
-import { runLoad } from "./loader.ts";
-import { MIB } from "./process-figures.ts";
-import type { EverydayPrefix, RowName } from "./rows.ts";
-import { type Turn, withCluster } from "./turn.ts";
+import { runLoad } from "../loader.ts";
+import { MIB } from "../process-figures.ts";
+import type { EverydayPrefix, RowName } from "../rows.ts";
+import { type Turn, withCluster } from "../turn.ts";
 
 export function everyday(turn: Turn): Promise<void> {
   return measure(turn, "");

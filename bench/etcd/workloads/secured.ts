@@ -2,12 +2,12 @@
 import { type Client, createClient } from "@quorate/client";
 import { get } from "@quorate/harness";
 import { decodePutRequest, KVService } from "@quorate/proto";
-import { Cluster } from "./cluster.ts";
-import { type H2loadJob, h2loadThroughput } from "./h2load.ts";
-import { singleGet, singlePut } from "./messages.ts";
+import { Cluster } from "../cluster.ts";
+import { type H2loadJob, h2loadThroughput } from "../h2load.ts";
+import { singleGet, singlePut } from "../messages.ts";
+import { h2loadJob, PUT_PATH, RANGE_PATH, warmUp } from "../scenarios.ts";
+import type { Turn } from "../turn.ts";
 import { BRIEF } from "./queries.ts";
-import { h2loadJob, PUT_PATH, RANGE_PATH, warmUp } from "./scenarios.ts";
-import type { Turn } from "./turn.ts";
 
 const LOADER = { user: "loader", password: "loader" };
 

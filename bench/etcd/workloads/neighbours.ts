@@ -1,13 +1,13 @@
 /** A client that makes one small call at a time, beside one that takes all that it can get. No limits are configured. */
-import type { Cluster } from "./cluster.ts";
-import { h2loadThroughput } from "./h2load.ts";
+import type { Cluster } from "../cluster.ts";
+import { h2loadThroughput } from "../h2load.ts";
+import { runLoad } from "../loader.ts";
+import { pageOf } from "../messages.ts";
+import type { RowName } from "../rows.ts";
+import { leadInSeconds } from "../scale.ts";
+import { fillLoad, h2loadJob, putLoad, RANGE_PATH, warmUp } from "../scenarios.ts";
+import { type Turn, withCluster } from "../turn.ts";
 import { ALL_KEYS } from "./keys.ts";
-import { runLoad } from "./loader.ts";
-import { pageOf } from "./messages.ts";
-import type { RowName } from "./rows.ts";
-import { leadInSeconds } from "./scale.ts";
-import { fillLoad, h2loadJob, putLoad, RANGE_PATH, warmUp } from "./scenarios.ts";
-import { type Turn, withCluster } from "./turn.ts";
 
 const LISTED = { keys: 10_000, valueBytes: 5_000, passes: 1 };
 const LIST_CONNECTIONS = 20;

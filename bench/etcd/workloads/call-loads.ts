@@ -17,13 +17,13 @@ import {
   type RequestOp,
   SortOrder,
 } from "@quorate/proto";
-import { percentile } from "../measure.ts";
+import { percentile } from "../../measure.ts";
+import { singlePut } from "../messages.ts";
+import type { TimedCall } from "../rows.ts";
 import { compactAll, compactBesideWrites } from "./compaction-loads.ts";
 import { millisecondsOf, PUT, RANGE, runEach, runWorkers } from "./connections.ts";
 import type { KeyRange } from "./keys.ts";
-import { singlePut } from "./messages.ts";
 import { BRIEF } from "./queries.ts";
-import type { TimedCall } from "./rows.ts";
 
 type KeySet = { readonly prefix: string; readonly keys: number; readonly valueBytes: number; readonly lease?: bigint };
 

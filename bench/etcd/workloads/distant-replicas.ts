@@ -2,9 +2,9 @@
 import { LabClient, LabMember, newPlace, urlOf } from "@quorate/harness";
 import { ClusterService } from "@quorate/proto";
 import { removeFolder, SlowLink, tempFolder } from "@quorate/testkit";
-import type { Cluster } from "./cluster.ts";
+import type { Cluster } from "../cluster.ts";
+import { findSubject } from "../systems.ts";
 import { BRIEF } from "./queries.ts";
-import { findSubject } from "./systems.ts";
 
 export const ONE_WAY_MS = 50;
 
@@ -16,7 +16,7 @@ export async function withDistantReplicas<T>(
   const [folder, relays] = [tempFolder(), new SlowLink({ roundTripMs: 2 * ONE_WAY_MS })];
   const replicas: LabMember[] = [];
   try {
-    const redirect = new URL("redirect-main.ts", import.meta.url);
+    const redirect = new URL("../redirect-main.ts", import.meta.url);
     for (const port of cluster.peerPorts) redirect.searchParams.set(String(port), String(await relays.open(port)));
     const { command, args } = findSubject([`--import=${redirect.href}`]);
     for (const name of ["r1", "r2"]) {
