@@ -2,11 +2,13 @@
  * `npm run suite -- mutants`: enables each mutant in turn, and runs seeds until one fails. Prints that seed, the number of
  * seeds and the time. Fails if a mutant survives.
  */
+
 import { availableParallelism } from "node:os";
 import { parseArgs } from "node:util";
 import { messageOf } from "@quorate/base";
 import type { Mutant } from "@quorate/sim";
 import { describeRule, MUTANTS, type MutantResult, processOutput, runMutant } from "@quorate/sim";
+import { tempFolder } from "@quorate/testkit";
 
 const HELP = `npm run suite -- mutants                        runs all mutants
 npm run suite -- mutants wal-cut-unsynced       runs the named ones
@@ -15,6 +17,9 @@ npm run suite -- mutants --seeds=200 --from=1   runs other seeds; --patience=60 
 npm run suite -- mutants --list                 lists the mutants
 
 Exit code: 0 if all were found, 1 if one survived, 2 for a usage error.`;
+
+// Each mutant has a process of its own, which would otherwise take seconds to strip the types.
+process.env["NODE_COMPILE_CACHE"] ??= tempFolder();
 
 const output = processOutput();
 const print = (line: string): void => output.print(`${line}\n`);

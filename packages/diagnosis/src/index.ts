@@ -27,7 +27,6 @@ export {
   type Observations,
   type ObservedCertificate,
   type ObservedMember,
-  type RaftFacts,
 } from "./observations.ts";
 export type { Problem } from "./problem.ts";
 export { stallOf } from "./progress.ts";

@@ -54,11 +54,11 @@ describe("replicate/results", () => {
   });
 
   it("passes on what a copy would break", async () => {
-    class CallRecord {
+    class Account {
       readonly #owner = "ann";
       owner = () => this.#owner;
     }
-    const kept = [new CallRecord(), new (class extends Map {})(), new (class extends Array {})(), () => 1];
+    const kept = [new Account(), new (class extends Map {})(), new (class extends Array {})(), () => 1];
     const [first] = await outcomesOf(() => kept);
     assert.ok(kept.every((value, n) => first[n] === value));
     const unreadable = Object.defineProperty({}, "balance", { enumerable: true, get: () => assert.fail() });
