@@ -1,5 +1,5 @@
 /**
- * The simulator: a whole cluster under faults, determined by one seed. Start reading at run/plan.ts. Its clients and
+ * The simulator: a whole cluster under faults, determined by one seed. Start reading at plan/plan.ts. Its clients and
  * checkers also work on real clusters: run `createWorkload` on a real ClientWorld, infer with `explain` what real
  * members do not report, and check the history.
  */

@@ -1,7 +1,7 @@
 /**
  * Decides how a member starts, from its flags and what its data directory holds. `Way` lists every way to start, and
  * `Force` what --force-new-cluster adds. The decision asks no peer and changes nothing. `findIdentity` in the server's
- * bootstrap/node-identity.ts carries it out, and so does the simulator.
+ * start/node-identity.ts carries it out, and so does the simulator.
  *
  * A way can still fail. The peers may remember a member that has lost its disk, and opening the directory checks its
  * files. That is also when a backend of etcd is imported.
@@ -115,7 +115,7 @@ export type Force =
   | { readonly kind: "ignored" }
   /**
    * Removes all other members, and begins a new history. It is refused if a quorum responds, if a peer is forcing
-   * too, or if the flag is left over from the last start and voters have been added since (../recovery).
+   * too, or if the flag is left over from the last start and voters have been added since (../force).
    */
   | { readonly kind: "checked"; readonly log: OwnLog }
   /** Removes all other members without asking them. */

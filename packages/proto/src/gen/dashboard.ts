@@ -1223,7 +1223,7 @@ export type ProblemReport = {
   kind: string;
   /** The other members that the problem concerns, if any. */
   peers: bigint[];
-  /** The milliseconds that a sync takes for "slow_disk", and the number of stops for "unclean_stops". Otherwise 0. */
+  /** The size of the problem, such as the milliseconds of a sync for "slow_disk", or 0 if the kind has none. */
   amount: number;
   /** For "peer_duplicate", where each process of the peer connects from. Each such peer has a report of its own. */
   addresses: string[];
