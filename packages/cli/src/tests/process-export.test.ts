@@ -114,7 +114,7 @@ describe("cli/process-export", () => {
     refuses([...own, "--to", join(empty, "mine")], FAILED, /mine" is not an empty directory/);
     refuses(own, BAD_ARGUMENTS, /export needs --to/);
     refuses([...own, "--to", to, "more"], BAD_ARGUMENTS, /takes only flags, not "more"/);
-    refuses([...own, "--two", to], FAILED, /unknown flag: --two\n.*--help/);
+    refuses([...own, "--two", to], FAILED, /unknown flag: --two\nDid you mean --to\?\n.*--help/);
     assert.equal(existsSync(join(root, "new")), false);
     assert.equal(existsSync(join(root, "none")), false);
     assert.match(run("--help").stdout, /quorate export --to DIR/);

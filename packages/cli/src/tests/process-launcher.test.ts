@@ -70,7 +70,7 @@ describe("cli/process-launcher", () => {
 
   it("names the versions of Node that it needs, on one that lacks a feature", () => {
     const message = /Quorate needs Node\.js 26 or later, and this is v\d+/;
-    for (const feature of ["process.getBuiltinModule", "ArrayBuffer.prototype.transfer"]) {
+    for (const feature of ["process.getBuiltinModule", "Map.prototype.getOrInsert"]) {
       const old = ["--require", script(`delete ${feature};`)];
       for (const path of [INSTALLED, join(DIST, "quorate.js"), join(DIST, "index.js"), join(DIST, "replicate.js")]) {
         const { status, stderr } = spawnSync(process.execPath, [...old, path, "--version"], { encoding: "utf8" });

@@ -29,6 +29,8 @@ export type Mutant = Patch & {
   readonly also?: readonly Patch[];
   /** Plan options that expose the bug; the rest is drawn as usual. */
   readonly hint?: PlanHint;
+  /** The same for the arena `replicate`: a `PlanHint` of its schedules. */
+  readonly scheduleHint?: object;
   /** The seed to start from, if the first seeds do not find the bug. It only saves time. */
   readonly firstSeed?: number;
 };

@@ -9,11 +9,17 @@ import { drawRaftSchedule } from "./raft-schedules.ts";
 
 /** The library's schedules are test code of another package, so they are loaded by their path, as patches name it. */
 const REPLICATE_SCHEDULES = new URL("../../../replicate/src/testing/schedules/schedule.ts", import.meta.url);
-type Schedules = { readonly runSchedule: (seed: number) => Promise<Finding | undefined> };
+type Schedules = {
+  readonly runSchedule: (seed: number, watcher: object, hint?: object) => Promise<Finding | undefined>;
+};
 
 /** The mutant is active only if this process has registered it. */
-export async function findingAt(seed: number, { arena, hint = {} }: Mutant): Promise<Finding | undefined> {
-  if (arena === "replicate") return ((await import(REPLICATE_SCHEDULES.href)) as Schedules).runSchedule(seed);
+export async function findingAt(
+  seed: number,
+  { arena, hint = {}, scheduleHint }: Mutant,
+): Promise<Finding | undefined> {
+  if (arena === "replicate")
+    return ((await import(REPLICATE_SCHEDULES.href)) as Schedules).runSchedule(seed, {}, scheduleHint);
   return arena === "raft" ? raftFindingAt(seed) : runSealedSeed(seed, hint, runPlan).failure;
 }
 

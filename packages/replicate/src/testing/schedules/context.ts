@@ -1,7 +1,7 @@
 /** What all parts of one schedule share: time, chance, the plan, and the first broken rule. */
 import { Prng } from "@quorate/base";
 import { Clock } from "./clock.ts";
-import { drawPlan, type Plan } from "./plan.ts";
+import { drawHintedPlan, drawPlan, type Plan, type PlanHint } from "./plan.ts";
 
 /** The promises of the README, which lists them in its section "Guarantees". */
 export type Rule = "reads" | "outcomes" | "states" | "members" | "progress" | "load" | "leaders" | "memory" | "disk";
@@ -25,10 +25,10 @@ export class Context {
   conditions: "faulty" | "scarce" | "calm" = "faulty";
   readonly #seed: number;
 
-  constructor(seed: number, watcher: Watcher) {
+  constructor(seed: number, watcher: Watcher, hint?: PlanHint) {
     this.#seed = seed;
     this.prng = new Prng(seed);
-    this.plan = drawPlan(this.prng.fork("plan"));
+    this.plan = hint ? drawHintedPlan(this.prng.fork("plan"), hint) : drawPlan(this.prng.fork("plan"));
     this.watcher = watcher;
   }
 

@@ -84,6 +84,24 @@ export type Plan = {
   readonly cutRate: number;
 };
 
+/** Narrows the plans to those in which a bug can show. The schedule stays random. */
+export type PlanHint = Partial<Omit<Plan, "limits" | "options" | "scarcity">> & {
+  /** The one resource that is scarce, if any. */
+  readonly scarce?: "links" | "disks";
+  readonly limits?: Partial<Limits>;
+  readonly options?: Partial<Plan["options"]>;
+};
+
+export function drawHintedPlan(prng: Prng, { scarce, limits, options, ...fixed }: PlanHint): Plan {
+  for (let attempt = 0; ; attempt++) {
+    const plan = drawPlan(prng.fork(`${attempt}`));
+    const { links, disks, cpu, demand } = plan.scarcity;
+    const found = Object.entries({ links, disks, cpu }).flatMap(([name, value]) => (value ? name : []));
+    if (`${found}` === (scarce ?? "") && (scarce !== "links" || demand !== undefined))
+      return { ...plan, ...fixed, limits: { ...plan.limits, ...limits }, options: { ...plan.options, ...options } };
+  }
+}
+
 export function drawPlan(prng: Prng): Plan {
   const own = prng.fork("scarcity");
   const scarcity = drawScarcity(own);

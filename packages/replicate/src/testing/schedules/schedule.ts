@@ -9,13 +9,13 @@ import { beginAgain } from "./disaster.ts";
 import { Fleet, membersOf } from "./fleet.ts";
 import { Load } from "./load.ts";
 import { Overload } from "./overload.ts";
-import type { Fault } from "./plan.ts";
+import type { Fault, PlanHint } from "./plan.ts";
 import { checkHandover, checkRecovery } from "./progress.ts";
 import type { Site } from "./site.ts";
 
 /** Returns the first rule that the seed's schedule breaks, if any. */
-export async function runSchedule(seed: number, watcher: Watcher = {}): Promise<Finding | undefined> {
-  const context = new Context(seed, watcher);
+export async function runSchedule(seed: number, watcher: Watcher = {}, hint?: PlanHint): Promise<Finding | undefined> {
+  const context = new Context(seed, watcher, hint);
   const failed = (error: Error): void => context.fail("progress", `${error.stack}`);
   let isDone = false;
   context.print(JSON.stringify(context.plan));

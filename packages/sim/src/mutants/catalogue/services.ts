@@ -55,6 +55,7 @@ export const SERVICE_MUTANTS: readonly Mutant[] = [
     bug: "A watch was authorized only when it was created, and kept delivering events after a revocation.",
     expects: "auth withdrawn watch",
     hint: USERS,
+    firstSeed: 9,
     module: "api/src/watch/read-access.ts",
     find: "return access.isRoot || access.reads.covers(range);",
     replace: "return true;",
