@@ -665,7 +665,7 @@ describe("cli/process-deploy", { skip }, () => {
         // etcd serves this call although it has no token, which is why the security reference warns of etcd members.
         if (name === "Quorate") assert.match(await post("kv/range", { key: btoa("shop/a") }), /user name is empty/);
         assert.match(await ok("app shop --with-password"), /Login: the user shop/);
-        assert.equal((await admin.run("user", "passwd", "shop:changed")).code, 0);
+        assert.equal((await admin.pipe("changed", "user", "passwd", "shop")).code, 0);
         assert.match(await ok("app shop --with-password"), /password does not have the password of the user shop/);
       });
       await ok("revoke shop");

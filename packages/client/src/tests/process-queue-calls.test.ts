@@ -59,7 +59,8 @@ function holdBack(t, { core: { rpc } }, matches) {
 
 /** Stops the client's clock, so that a stall of the machine does not count. Returns a function that advances it. */
 function stopClock(t, { core: { rpc } }) {
-  let nowMs = rpc.host.now();
+  // With a fraction, a sum could fall just short of a limit.
+  let nowMs = Math.ceil(rpc.host.now());
   t.mock.method(rpc.host, "now", () => nowMs);
   return (ms) => (nowMs += ms);
 }
