@@ -14,7 +14,7 @@ type Channels = { channel(name: string): Channel; tracingChannel(name: string): 
 /** Starts some work. The work calls `end` once, after it has set the outcome in the event. */
 export type Traced<T> = (end: (error?: Error) => void) => T;
 
-const channels = builtinModule<Channels>("node:diagnostics_channel");
+const channels = builtinModule<Channels>("diagnostics_channel");
 export const CALLS: Tracing<CallEvent> = channels?.tracingChannel("quorate:call");
 export const JOBS: Tracing<JobEvent> = channels?.tracingChannel("quorate:job");
 const CONNECTS: Tracing<ConnectEvent> = channels?.tracingChannel("quorate:connect");

@@ -14,7 +14,7 @@ export function builtinModule<Module>(name: string): Module | undefined {
   ) as Module;
 }
 
-const storage = builtinModule<AsyncHooks>("node:async_hooks")?.AsyncLocalStorage;
+const storage = builtinModule<AsyncHooks>("async_hooks")?.AsyncLocalStorage;
 const ownWork = storage && new storage();
 
 /** Returns a function that runs its argument in the context of this call. */
