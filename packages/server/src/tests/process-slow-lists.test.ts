@@ -21,10 +21,10 @@ import { release } from "../testing/node-release.ts";
 
 const MB = 1_000_000;
 
-async function filled(t, megabytes) {
+async function filled(t, rows, bytes = MB) {
   const [member] = (await LabCluster.startFor(t, { mode: "spawned", size: 1 })).members;
   await member.ready();
-  for (let i = 0; i < megabytes; i++) await member.client.ok(KVService.put, put(`k/${i}`, `${i}`.padEnd(MB, "v")));
+  for (let i = 0; i < rows; i++) await member.client.ok(KVService.put, put(`k/${i}`, `${i}`.padEnd(bytes, "v")));
   return member;
 }
 
@@ -32,7 +32,8 @@ async function filled(t, megabytes) {
 async function stallingRelay(t, member) {
   const { promise: stalled, resolve } = Promise.withResolvers();
   let left = MB;
-  const server = createServer((near) => {
+  const resumed = Promise.withResolvers();
+  const serve = (near) => {
     const far = connect(member.place.clientPort, "127.0.0.1");
     for (const socket of [near, far]) socket.on("error", () => {}).on("close", () => [near.destroy(), far.destroy()]);
     t.after(() => near.destroy());
@@ -41,8 +42,16 @@ async function stallingRelay(t, member) {
       near.write(chunk);
       const hasPassed = left > 0 && left <= chunk.length;
       left -= chunk.length;
-      if (hasPassed) resolve(far.pause().resume.bind(far));
+      if (!hasPassed) return;
+      far.pause();
+      resolve(() => resumed.resolve(far.resume()));
     });
+  };
+  // A client may give up the silent connection. Its next one must not read while the test is changing the keys.
+  const server = createServer((near) => {
+    near.on("error", () => {});
+    if (left > 0) serve(near);
+    else void resumed.promise.then(() => serve(near));
   });
   const port = await freePort();
   await listenOnLoopback(server, port);
@@ -79,7 +88,8 @@ describe("server/process-slow-lists", () => {
   const old = release("bb4a519");
   const skip = old.skip || skipWithoutEtcd();
   it("is read again by etcdctl, this release and 0.7.0 if too many of its rows are gone", { skip }, async (t) => {
-    const member = await filled(t, 160);
+    // The first page of our clients has 100 rows, and must be more than a member keeps for a slow list.
+    const member = await filled(t, 100, 1.5 * MB);
     const lists = [];
     for (const [program, ...args] of [[findEtcdProgram("etcdctl")], [process.execPath, SERVER_MAIN], old.program]) {
       const { port, stalled } = await stallingRelay(t, member);
