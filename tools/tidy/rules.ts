@@ -37,8 +37,8 @@ export function checkFiles(files: readonly SourceFile[]): Finding[] {
 }
 
 function checkFolderSizes(files: readonly SourceFile[]): Finding[] {
-  const sources = files.filter(({ path }) => !path.endsWith(".test.ts"));
-  return [...Map.groupBy(sources, ({ path }) => posix.dirname(path))]
+  const sources = new Set(files.map(({ path }) => path).filter((path) => !path.endsWith(".test.ts")));
+  return [...Map.groupBy(sources, (path) => posix.dirname(path))]
     .filter(([folder, { length }]) => length > MAX_FOLDER_FILES && !LARGE_FOLDERS.includes(folder))
     .map(([path]) => ({
       path,
