@@ -37,7 +37,14 @@ describe("cli/process-export", () => {
     const { status: actual, stdout, stderr } = run(...argv);
     assert.deepEqual([actual, stdout], [status, ""], stderr);
     assert.match(stderr, why);
-    assert.equal(stderr.trimEnd().split("\n").length <= 2, true, stderr);
+    assert.equal(
+      stderr
+        .replace(/^Did you mean.*\n/m, "")
+        .trimEnd()
+        .split("\n").length <= 2,
+      true,
+      stderr,
+    );
   }
 
   for (const { minor, claim, program, skip } of ETCD_RELEASES) {

@@ -43,7 +43,7 @@ export class LoneMember {
       return { id, context: encodeContext({ member, isPromote: false }) };
     });
     this.member = new Member<Answers>(
-      { ...OPTIONS, ...options },
+      { ...OPTIONS, random: new Prng(1), ...options },
       { log: new MemoryStorage(), machine, backend, snapshotIndex: 0, confState: newConfState(), bootstrap },
       { backendBytes: () => this.backendBytes, activeSince: () => 0 },
     );
