@@ -4,7 +4,7 @@ import { hasCode } from "@quorate/base";
 import { decodeHardState, type Entry, newWalSnapshot } from "@quorate/proto";
 import { MemoryDisk, sampleEntries, sampleState } from "@quorate/testkit";
 import { decodeSegment } from "./decoder.ts";
-import { RecordType, readFrame } from "./record.ts";
+import { LENGTH_WORD_BYTES, RecordType, readFrame } from "./record.ts";
 import { Wal } from "./wal.ts";
 
 const DIR = "/wal";
@@ -120,6 +120,25 @@ describe("storage/wal/wal-damage", () => {
       }
     });
   }
+
+  // The checksum does not cover a record's type. With a low term and vote, a HardState also decodes as an entry.
+  it("refuses a HardState whose type has become that of an entry, whatever its term and vote", () => {
+    for (const term of [1, 2, 3]) {
+      for (const vote of [0n, 1n, 2n, 3n]) {
+        const log = new MemoryDisk();
+        const wal = Wal.create(log, DIR, Uint8Array.of(8, 1, 16, 9), OPTIONS);
+        const path = `${DIR}/${log.list(DIR)[0]}`;
+        wal.save(sampleState(term, 0, vote), sampleEntries(1, 3, term), true);
+        // The type follows the length word and the field's tag.
+        const at = frameEnd(log.contents(path)) + LENGTH_WORD_BYTES + 1;
+        wal.save(sampleState(term, 1, vote), [], true);
+        wal.close();
+        assert.equal(log.contents(path)[at], RecordType.State);
+        const damaged = withFile(log, path, log.contents(path).with(at, RecordType.Entry));
+        assert.equal(check(damaged, sampleEntries(1, 3, term), `term ${term}, vote ${vote}`, 1), "refused");
+      }
+    }
+  });
 
   it("takes every sector of zeros in the last segment for a torn write or for damage, by what was committed", () => {
     for (let sector = 0; sector < disk.contents(last).length; sector += 512) {
