@@ -41,8 +41,12 @@ describe("member/disk-space", () => {
     assert.deepEqual(spoken(lone, offered), []);
     // No member with free space waits for more than two election timeouts.
     let ticks = 0;
-    while (spoken(lone, { kind: "tick" }).length === 0) ticks++;
-    assert.ok(ticks > 2 * ELECTION_TICKS, `after ${ticks} ticks`);
+    while (ticks <= 6 * ELECTION_TICKS && spoken(lone, { kind: "tick" }).length === 0) {
+      ticks++;
+      // A member whose disk completes nothing holds back its messages.
+      lone.settle();
+    }
+    assert.ok(ticks > 2 * ELECTION_TICKS && ticks <= 6 * ELECTION_TICKS, `after ${ticks} ticks`);
   });
 });
 
