@@ -34,7 +34,15 @@ export const READ_MUTANTS: readonly Mutant[] = [
     module: "raft/src/read-index.ts",
     find: 'if (r.config.readOnlyOption === "leaseBased" || isOnlyVoter(r)) {',
     replace: "if (isOnlyVoter(r) || true) {",
-    hint: { favour: ["pause", "isolate", "partition"] },
+    hint: {
+      only: [],
+      favour: ["pause", "isolate", "partition"],
+      scenarios: ["pauseLeader"],
+      voters: 3,
+      spares: 0,
+      workload: { profile: "uniform", keys: 3, clients: 8, rate: 100, watchers: 0 },
+    },
+    firstSeed: 6,
   },
   {
     name: "slices-of-many-revisions",

@@ -110,10 +110,10 @@ export const REPLICATE_MUTANTS: readonly Mutant[] = [
     expects: "states",
     arena: "replicate",
     scheduleHint: { ...MANY_SNAPSHOTS, voters: 1, calls: ["propose"], faults: ["damage"] },
-    firstSeed: 71,
     module: "replicate/src/storage/folder-losses.ts",
-    find: "voters.length === 1 && voters[0] === id",
-    replace: "false",
+    // Two checks refuse such a log, and either is enough for a voter that was always alone.
+    find: "of snapshotsBeyond(restored, await files.list(dir.snap)).reverse()",
+    replace: "of []",
   },
   {
     name: "replicate-lost-log-accepted",

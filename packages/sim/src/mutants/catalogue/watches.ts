@@ -126,7 +126,7 @@ export const WATCH_MUTANTS: readonly Mutant[] = [
     expects: "C4 atomic, unique",
     module: "mvcc/src/watch/page-reader.ts",
     find: "if (main !== this.#main) { if (this.#isFull) return this.#endBefore(main);",
-    replace: `if (main > this.first || this.#main === 0) {
+    replace: `if (main > this.start.minRev || this.#main === 0) {
         if (this.#isFull) { this.last = main - 1; return "done"; }`,
     also: SMALL_SLICES,
     hint: WATCHED,
