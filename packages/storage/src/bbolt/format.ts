@@ -1,6 +1,6 @@
 /**
  * The constants of bbolt's file format, and helpers for the fields that pages and buckets share. Every integer is
- * little-endian. docs/internals/bbolt.md has diagrams of the format. In this folder, only node-file-source.ts does I/O.
+ * little-endian. docs/internals/storage.md has the layout. In this folder, only node-file-source.ts does I/O.
  */
 import { assert, safeFromHalves } from "@quorate/base";
 

@@ -5,6 +5,7 @@
  *     length of the image (8 bytes, big-endian) | native image | checkpoint, to the end
  *
  * The checkpoint is a cache with checksums of its own. A failure to read or store it never fails the transfer.
+ * Both sides free each chunk once it is written. Otherwise the chunks would cause many full garbage collections.
  */
 import type { FileHandle } from "node:fs/promises";
 import { join } from "node:path";

@@ -85,6 +85,7 @@ async function copyRows(
   for (const bucket of image.buckets()) {
     const name = latin1FromBytes(bucket.name);
     if (name === TEST_BUCKET) continue;
+    // A member that ignored an unknown bucket would diverge from its peers.
     if (!isBucket(name)) throw unfit(path, `it has a bucket "${name}", which this version does not know`);
     const isLeftOut = without.includes(name);
     for (const pair of bucket.pairs()) {
