@@ -3,7 +3,8 @@
  * chunks. An array for each would take hundreds of times the memory that a limit on bytes assumes, so consecutive small
  * chunks are copied into one. Other chunks are queued by reference, and no pushed chunk is ever written to.
  *
- * The owner bounds the queue by checking `byteLength`.
+ * The owner bounds the queue by checking `byteLength`. A paused stream of Node does keep an array for each chunk, but
+ * its high-water mark bounds their number.
  */
 import { concatBytes, EMPTY_BYTES } from "./bytes.ts";
 

@@ -85,7 +85,7 @@ export abstract class CallResponse<Res, Call> {
   /**
    * Begins an encoded response of `byteLength` bytes that is built in slices, over several turns. `writeSlice` adds
    * them in order. The last slice ends the call. Until then, `fail` can still end the call with an error. The handler
-   * must set `onDrain` to write more, and `onCancel` to drop the rest.
+   * must set `onDrain` to write more, and `onCancel` to drop the rest. The response is never compressed.
    * @param ownsSlices the call owns the slices, and frees each when it is sent.
    */
   respondSliced(byteLength: number, ownsSlices = false): void {

@@ -24,7 +24,10 @@ export type Limits = {
   readonly handshakeTimeoutMs: number;
   /** The time allowed for a plain HTTP request to arrive. Calls have only their own deadlines. */
   readonly httpRequestTimeoutMs: number;
-  /** The initial receive windows: per stream, and for the connection. */
+  /**
+   * The initial receive windows: per stream, and for the connection. With 256 KiB, a request of 1.5 MiB takes 6 round
+   * trips, instead of 24 with grpc-go's 64 KiB. The connection's window is larger, so that one call cannot use it up.
+   */
   readonly streamWindowBytes: number;
   readonly connectionWindowBytes: number;
   /** On a link with high latency, the stream and connection windows grow up to this size. */
@@ -45,7 +48,9 @@ export type Limits = {
   readonly maxHeldTogetherBytes: number;
   /**
    * The limit on the bytes of finished responses that the client has not read. Above the limit, the client's new calls
-   * wait. Read requests with large responses already wait above half the limit.
+   * wait. Read requests with large responses already wait above half the limit. Running calls still add their
+   * responses, so writes with large responses can exceed the limit. A client that does not read has no timeout here,
+   * because TCP and keepalive pings detect a dead client.
    */
   readonly maxAnswerBytes: number;
   /**
