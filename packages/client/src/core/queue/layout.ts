@@ -1,5 +1,27 @@
 /**
- * The keys of a queue, in format 2. README.md in this folder explains how they are used.
+ * The keys of a queue, in format 2. docs/internals/formats.md lists them. To read this folder, begin here, and continue
+ * with front.ts, consumer.ts, claim-session.ts and worker.ts.
+ *
+ * Clients move a job to its next state with one transaction, which compares everything that the step relies on. A job
+ * is "waiting" or "delayed" after its push, and a delayed job becomes "due" at its time. A waiting or due job is
+ * "free". A claim makes it "running". It then ends as done, delayed, due or failed, or is free again if the claim ends.
+ *
+ * 1. If the job is unchanged and has no claim, a claim request creates the claim, counts an attempt and reads the job.
+ * 2. The claim has a lease, so it ends if the process dies. Its value is unique, and the job's "guard" compares it.
+ * 3. When the handler returns, the acknowledgement deletes the job's keys if the guard still holds.
+ *
+ * Invariants:
+ *
+ * - Until a job is done, its value is in exactly one of `jobs/`, `delayed/` and `failed/`. Older clients move a due job
+ *   to `jobs/`, even while it runs, so every write that ends a claim handles both places.
+ * - A job has at most one claim, and only its holder can finish, delay or fail the job.
+ * - A lease that is not shared has at most one claim.
+ * - An attempt is counted before its handler starts, so a crash counts.
+ * - Every claim has a holder, or ends soon. A request without a response is withdrawn (claimer.ts), and a consumer
+ *   deletes any claim on its shared lease that it does not hold.
+ * - Safety never depends on the front or the wait list. If they are out of date, a claim fails or a job is taken out of
+ *   turn. `take` promises the oldest free job, so it waits until the watch has reported its claim, and withdraws a
+ *   claim that has overtaken another job. A worker with a concurrency of 1 does the same after it has returned a job.
  *
  * A job's name is `POSITION-RANDOM-INDEX`, followed by `=ID` if the user gave one. Names are latin1 strings.
  *
