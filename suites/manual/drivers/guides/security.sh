@@ -18,6 +18,6 @@ cp root.crt second.crt
 cp root.key stolen.key
 connects() { curl --silent --fail --noproxy '*' --cacert ca.crt --cert "$1.crt" --key stolen.key https://127.0.0.1:2379/version; }
 for name in first second; do connects $name; done
-rest
+section "Revoke a certificate"
 for name in first second; do if connects $name; then false; fi; done
 stop m1

@@ -5,5 +5,5 @@ quorate user grant-role root root
 quorate auth enable
 quorate --user root:change-me put greeting hello
 if quorate get greeting; then false; fi
-rest
+block "Disabling auth"
 test "$(quorate get greeting)" = hello
