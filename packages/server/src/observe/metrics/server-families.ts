@@ -49,7 +49,7 @@ function writeRaft(out: Exposition, { server, disk }: Metrics, sources: MetricsS
     .gauge("quorate_raft_last_term", "The term of the last entry of the stored log.", sources.lastEntry().term)
     .gauge("etcd_server_proposals_pending", "Proposals that wait for their result.", sources.pendingProposals())
     .counter("etcd_server_proposals_failed_total", "Proposals that failed.", server.proposalsFailedTotal)
-    .counter("etcd_server_slow_apply_total", "Entries that took long to apply.", server.slowApplyTotal)
+    .counter("etcd_server_slow_apply_total", "Batches of entries that took long to apply.", server.slowApplyTotal)
     .counter(
       "quorate_tracing_spans_dropped_total",
       "Spans that could not be exported.",
