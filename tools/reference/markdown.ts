@@ -31,7 +31,7 @@ export function prose(text: string): string {
   });
 }
 
-/** A link to a heading of this or another page. */
-export function link(heading: string, file = ""): string {
-  return `[${code(heading)}](${file}#${heading.toLowerCase().replaceAll(" ", "-")})`;
+/** A link to a heading of this page. */
+export function link(heading: string): string {
+  return `[${code(heading)}](#${heading.toLowerCase().replaceAll(" ", "-")})`;
 }

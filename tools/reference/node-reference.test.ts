@@ -41,9 +41,11 @@ describe("tools/reference", () => {
     assert.deepEqual(LIBRARIES.map(({ name }) => name).sort(), names.sort());
     const pages = new Map(libraryPages());
     for (const { name, file } of LIBRARIES) {
-      const listed = /^\[?`.*/m.exec(pages.get(file)!)![0];
+      // A name is a heading, the start of an item, or a part of the paragraph that lists the remaining exports.
+      const lines = pages.get(file)!.match(/^(## \w+|- `\w+`|`\w+`.*)/gm)!;
+      const listed = new Set(lines.join().match(/\w+/g));
       assert.deepEqual(
-        Object.keys(await import(name)).filter((value) => !listed.includes(`\`${value}\``)),
+        Object.keys(await import(name)).filter((value) => !listed.has(value)),
         [],
         name,
       );

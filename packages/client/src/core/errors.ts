@@ -6,6 +6,7 @@ export type ClientErrorCode =
   | "OutcomeUnknown"
   /** No member could serve the request: none is reachable, or there is no leader. */
   | "Unavailable"
+  /** No response arrived in time. */
   | "Timeout"
   /** The member, or this client, has too many pending requests. */
   | "Overloaded"
@@ -13,21 +14,27 @@ export type ClientErrorCode =
   | "Aborted"
   /** The client, lock or session was closed. */
   | "Closed"
+  /** The message names the wrong argument. */
   | "InvalidArgument"
+  /** The request exceeds `--max-request-bytes`. */
   | "RequestTooLarge"
   /** The revision has been compacted. */
   | "Compacted"
+  /** The revision does not exist yet. */
   | "FutureRevision"
   /** The quota or the memory limit is reached. */
   | "NoSpace"
+  /** One member's data differs from the others'. See `db.maintenance.alarms()`. */
   | "Corrupt"
   /** The user, role or member does not exist, or a put with `keepValue` or `keepLease` found no key. */
   | "NotFound"
+  /** The user, role or member exists. */
   | "AlreadyExists"
+  /** The lease has expired or was revoked. */
   | "LeaseNotFound"
   /** A session's lease has expired, was revoked, or could not be renewed in time. */
   | "LeaseLost"
-  /** The key of a lock or an election was deleted. */
+  /** The key of a lock or an election was deleted, or a job was lost. */
   | "LockLost"
   /** A comparison given as `guard` does not hold. */
   | "GuardFailed"
@@ -35,16 +42,23 @@ export type ClientErrorCode =
   | "AuthFailed"
   /** Auth is enabled, and the request has no valid token. */
   | "Unauthenticated"
+  /** The user lacks a permission. */
   | "PermissionDenied"
+  /** The call works only with auth. */
   | "AuthNotEnabled"
+  /** `moveLeader` cannot reach the leader. */
   | "NotLeader"
+  /** The learner is still catching up. */
   | "LearnerNotReady"
+  /** The message explains what prevents the call. */
   | "FailedPrecondition"
   /** The cluster was restored or replaced during a watch or a list, so its revisions now mean something else. */
   | "ClusterChanged"
   /** The endpoints belong to different clusters. A cluster and its restored copy count as different. */
   | "ClusterMismatch"
+  /** The server lacks the method. */
   | "Unimplemented"
+  /** Any other failure. */
   | "Internal";
 
 export type ClientErrorDetails = {

@@ -1,7 +1,10 @@
 /** The events that the client publishes on `node:diagnostics_channel`. They hold no key, value or password. */
 import type { ClientError, ClientErrorCode } from "../core/errors.ts";
 
-/** The context of the tracing channel `quorate:call`. It covers one request with all its retries. */
+/**
+ * The context of the tracing channel `quorate:call`. It covers one request with all its retries. Watches and downloads
+ * are not requests.
+ */
 export type CallEvent = {
   /** The gRPC method, such as `Put` or `LeaseGrant`. */
   readonly method: string;

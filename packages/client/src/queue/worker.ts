@@ -22,10 +22,14 @@ export type WorkOptions = {
   readonly attempts?: number | undefined;
   /**
    * The delay in milliseconds before the first retry. It doubles with each further retry, up to an hour. It can also be
-   * a function that gets the number of the failed attempt and returns the delay. Default: 1000.
+   * a function that gets the number of the failed attempt and returns the delay. If that function fails, the job
+   * returns within `ttl`. With 0, a failed job returns at once to the front of the queue. Default: 1000.
    */
   readonly backoff?: number | ((attempt: number) => number) | undefined;
-  /** An attempt fails after this time, and its `job.signal` fires. By default there is no limit. */
+  /**
+   * An attempt fails after this time, and its `job.signal` fires. The next job starts even if the handler is still
+   * running, and `job.guard` holds until the failure is stored. By default there is no limit.
+   */
   readonly timeoutMs?: number | undefined;
   /** If the worker dies, its jobs return to the queue after this many seconds. Default: 10. */
   readonly ttl?: number | undefined;
@@ -37,8 +41,9 @@ export type WorkOptions = {
   /** Closes the worker. */
   readonly signal?: AbortSignal | undefined;
   /**
-   * Receives the cause of each failed attempt, with its job. That job has no `data`, because it may not fit the schema.
-   * Errors that only delay the worker come without a job.
+   * Receives the cause of each attempt that fails, is released, or whose result cannot be stored. The job has no
+   * `data`, because it may not fit the schema. Errors that only delay the worker come without a job. An exception in
+   * this function is uncaught.
    */
   readonly onError?: ((error: unknown, job: Job | undefined) => void) | undefined;
 };
