@@ -76,14 +76,12 @@ describe("suites/manual/examples", () => {
 
   it("explains every error code of the client", () => {
     const source = readFileSync(join(ROOT, "packages/client/src/core/errors.ts"), "utf8");
-    const codes = [...source.matchAll(/^ {2}\| "(\w+)"/gm)].map(([, code]) => `\`${code}\``);
-    const table =
-      readFileSync(join(ROOT, "docs/reference/client-behavior.md"), "utf8")
-        .match(/^\| `[^|]*/gm)
-        ?.join() ?? "";
+    const codes = [...source.matchAll(/^ {2}\| "(\w+)"/gm)].map(([, code]) => code);
+    const page = readFileSync(join(ROOT, "docs/reference/client.md"), "utf8");
+    const explained = [...page.matchAll(/^\/\/ .*\n(?: \| )?"(\w+)"/gm)].map(([, code]) => code);
     assert.ok(codes.length > 0);
     assert.deepEqual(
-      codes.filter((code) => !table.includes(code)),
+      codes.filter((code) => !explained.includes(code)),
       [],
     );
   });
