@@ -48,9 +48,30 @@ export const SCHEMAS: Readonly<Record<string, object>> = {
 };
 
 const REVISIONS = { ETag: "The key's modification revision, in quotes.", "Kv-Revision": "The store's revision." };
-const NO_KEY = { ...FAILURE, description: "There is no such key." };
+const NO_KEY = { ...FAILURE, description: "There is no such key, whatever the request's conditions." };
+const UNMET = { ...FAILURE, description: "A condition does not hold. `ETag` has the current one." };
 const PREFIX = query("prefix", BOOLEAN, "All keys that start with `key`.");
-const YES = query("yes", BOOLEAN, "With `prefix`, allows an empty `key`, which deletes all keys.");
+const YES = query(
+  "yes",
+  BOOLEAN,
+  "With `prefix`, allows an empty `key`, which deletes all keys. Without it that fails with 400, because an unset " +
+    "variable in a script looks the same.",
+);
+const KEY_RULES =
+  "Values are read and written whole: `Range` is ignored, a write with `Content-Range` fails with 400, and a PUT " +
+  "with `Content-Encoding` fails with 415. Keys have no dates, so `If-Modified-Since` and `If-Unmodified-Since` are " +
+  "ignored.";
+const WATCH =
+  "Streams every change as server-sent events: `put`, `delete`, `compacted`, `quorum-lost` and `quorum-restored`. " +
+  "Each new connection receives `quorum-lost` while that lasts. A browser never reconnects after an error status, so " +
+  "a request with `Accept: text/event-stream` gets an empty stream instead of 429, 503 or 504.";
+const INITIAL =
+  "With `watch`, first sends `reset`, the current values as `put`, and `synced` with their revision. A browser that " +
+  "reconnects before `synced` starts again. Not with `rev`.";
+const TTL =
+  "The key expires after this many seconds, through a new lease that `/v3/lease/keepalive` can renew. The cluster " +
+  "raises a TTL that is too short to outlast an election. If the put is refused, the lease is revoked. After a 503 " +
+  "or 504 the put may have been applied, so the lease is left to expire.";
 
 function onKey(
   operationId: string,
@@ -62,20 +83,21 @@ function onKey(
     operationId,
     tags: ["Keys"],
     summary,
+    description: KEY_RULES,
     security: [{}, { token: [] }, { password: [] }],
     parameters: [
       {
         name: "key",
         in: "path",
         required: true,
-        description: "The key, byte for byte. It may have slashes.",
+        description: "The key, byte for byte. It may have slashes. For `.` and `..`, use `curl --path-as-is`.",
         schema: STRING,
       },
       ...parameters,
       header("If-Match", "An ETag that the key must have, or `*`: it must exist."),
       header("If-None-Match", "ETags that the key must not have, or `*`: it must not exist."),
     ],
-    responses: { ...responses, 412: { ...FAILURE, description: "A condition does not hold." }, default: FAILURE },
+    responses: { ...responses, 412: UNMET, default: FAILURE },
   };
 }
 
@@ -86,8 +108,8 @@ const READ = [
   query("keys", BOOLEAN, "Lists no values."),
   query("limit", COUNT, "Lists at most this many keys."),
   query("after", STRING, "Lists the keys after this one. Give all pages the same `rev`."),
-  query("watch", BOOLEAN, "Streams every change as server-sent events."),
-  query("initial", BOOLEAN, "With `watch`, sends the current values first. Not with `rev`."),
+  query("watch", BOOLEAN, WATCH),
+  query("initial", BOOLEAN, INITIAL),
   header("Last-Event-ID", "A watch resumes after this revision."),
 ];
 const FOUND = {
@@ -106,7 +128,7 @@ const FOUND = {
   404: NO_KEY,
 };
 const EXPIRY = [
-  query("ttl", COUNT, "The key expires after this many seconds, through a new lease."),
+  query("ttl", COUNT, TTL),
   query("lease", STRING, "An existing lease: decimal, or hexadecimal with `0x`. Not with `ttl`."),
 ];
 const STORED = headers({ ...REVISIONS, "Kv-Lease": "With `ttl`, the new lease.", "Kv-Ttl": "With `ttl`, its TTL." });

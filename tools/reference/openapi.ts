@@ -19,6 +19,8 @@ const ABOUT =
   "The endpoints of a member's client URLs; `--listen-metrics-urls` serve those tagged Monitoring, except `/version`. " +
   "`/v3/` is etcd's JSON gateway, and also served as `/v3beta/`. Its responses leave out empty and zero fields. " +
   "Requests may also name fields in camel case, and give 64-bit integers and enums as numbers. " +
+  "Unknown fields are ignored, but the name of an enum value must be known, and in upper case. " +
+  "Base64 may contain line breaks. " +
   "Generated from the code by `npm run reference`. Do not edit.";
 
 export function openApi(): { readonly paths: Readonly<Record<string, PathItem>> } & Record<string, unknown> {

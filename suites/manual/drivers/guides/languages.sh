@@ -20,4 +20,7 @@ program Python 2
 program Java 3
 program Rust 2
 rest
+# The ETag from before the last write must be refused.
+test "$(curl --silent --output /dev/null --write-out '%{http_code}' --request PUT --data late \
+  --header "If-Match: $etag" "$kv/greeting")" = 412
 stop member
