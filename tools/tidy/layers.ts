@@ -1,4 +1,4 @@
-/** Which package may import which: the layers of ARCHITECTURE.md as a table. Anything that is not listed here is refused. */
+/** Which package may import which: the layers of packages/README.md. Anything that is not listed here is refused. */
 
 /** Packages that stay synchronous, deterministic and free of I/O. */
 export const PURE_PACKAGES: ReadonlySet<string> = new Set([

@@ -1,4 +1,8 @@
-/** Public surface of backup: the running backup, and the readers of its folder (docs/internals/backup.md). */
+/**
+ * Public surface of backup: the running backup, and the readers of its folder (docs/internals/backup.md).
+ *
+ * This package never changes a finished file, and never mixes two histories in one series.
+ */
 export { readIdentityFile } from "./age/node-keys.ts";
 export { BackupError } from "./errors.ts";
 export type { Change } from "./folder/block.ts";

@@ -1,4 +1,7 @@
-/** Public surface of client: the API of `quorate/client`, and the core for the proxy and the simulator. */
+/**
+ * Public surface of client: the API of `quorate/client`, and the core for the proxy and the simulator. This package
+ * never repeats a write that may have been applied.
+ */
 
 export * from "./admin/load-summary.ts";
 export { saveSnapshot } from "./admin/node-save-snapshot.ts";

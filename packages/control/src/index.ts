@@ -1,4 +1,7 @@
-/** Public surface of control: a member's operational decisions. */
+/**
+ * Public surface of control: a member's operational decisions. This package does I/O only through its ports. The backup
+ * writer's choices of a series are here too, so that the simulator runs them.
+ */
 export {
   ancestryOf,
   chooseForRestore,

@@ -1,4 +1,7 @@
-/** Public surface of diagnosis: the problems of a cluster, with advice for its operator. */
+/**
+ * Public surface of diagnosis: the problems of a cluster, with advice for its operator. This package never does I/O or
+ * needs Node.
+ */
 
 export { NEARLY_FULL } from "./data.ts";
 export { diagnose } from "./diagnose.ts";

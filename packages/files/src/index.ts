@@ -1,4 +1,4 @@
-/** Files that survive a power cut, on every platform. */
+/** Files that survive a power cut, on every platform. This package never knows what a file contains. */
 
 export { denialAdvice } from "./node-denial.ts";
 export { isDenied, pathExists } from "./node-exists.ts";

@@ -1,4 +1,7 @@
-/** Public surface of flags: etcd-style flags, their values, URLs and TLS settings, and redaction of secrets. */
+/**
+ * Public surface of flags: etcd-style flags, their values, URLs and TLS settings, and redaction of secrets. This
+ * package never knows a particular command.
+ */
 
 export {
   type Command,

@@ -1,4 +1,7 @@
-/** Exports a member's protocol front ends (gRPC, JSON and REST) and its other HTTP endpoints. */
+/**
+ * Exports a member's protocol front ends (gRPC, JSON and REST) and its other HTTP endpoints. A front decodes a call,
+ * passes it to `api` and encodes the result. It never implements a service.
+ */
 export { BasicLogins } from "./calls/basic-logins.ts";
 export type { HttpMethods } from "./calls/http-call.ts";
 export { heldConnections } from "./calls/node-held-connections.ts";

@@ -1,4 +1,7 @@
-/** Public surface of host: runs a `Member`, using the disk, network and clock of a server or of the simulator. */
+/**
+ * Public surface of host: runs a `Member`, using the disk, network and clock of a server or of the simulator. This
+ * package does I/O only through its ports.
+ */
 export type { Confirmed } from "./apply-waits.ts";
 export { type Caller, NOBODY } from "./caller.ts";
 export type { LeaderPosition } from "./leader-position.ts";

@@ -1,4 +1,6 @@
-/** Public surface of http: listeners, handlers, CORS and WebSocket upgrades. */
+/**
+ * Public surface of http: listeners, handlers, CORS and WebSocket upgrades. This package never knows etcd's services.
+ */
 export {
   type AccessCheck,
   type AccessOptions,

@@ -1,4 +1,7 @@
-/** Public surface of member: one member of the cluster as a pure function of events. Start at member.ts. */
+/**
+ * Public surface of member: one member of the cluster as a pure function of events. Start at member.ts. This package
+ * never reads a clock, or carries out its own effects.
+ */
 export type { ReplicatedState } from "./applier.ts";
 export { type FailureCode, isDamage, MEMBER_ERROR_TEXTS } from "./errors.ts";
 export type { Append, DiskSpace, Effects, MemberEvent, MembershipChange, Settled } from "./events.ts";

@@ -18,6 +18,7 @@ const DEFAULT_SNAPSHOT_BYTES = 32 * 1024 * 1024;
 const DEFAULT_MAX_LOG_BYTES = 1024 * 1024 * 1024;
 /** How far a follower may lag, in multiples of `snapshotBytes`. */
 const MAX_LAG_SNAPSHOTS = 8;
+/** While the leader has this many bytes of uncommitted entries, further proposals fail with `ProposalDropped`. */
 const MAX_UNCOMMITTED_BYTES = 1 << 30;
 
 export type MemberOptions = {

@@ -1,4 +1,7 @@
-/** The public API of mvcc: the multi-version key-value store and its watches, on top of the Backend interface. */
+/**
+ * The public API of mvcc: the multi-version key-value store and its watches, on top of the Backend interface. This
+ * package never waits, depends on a client, or keeps values in memory.
+ */
 
 export { prefixEnd } from "@quorate/base";
 export { type Budget, endless, entryUnits, LOOK_UNITS, longKeyUnits, rowUnits, WRITE_UNITS } from "./budget.ts";

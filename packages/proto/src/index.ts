@@ -1,4 +1,7 @@
-/** Public surface of proto: etcd's messages as plain objects, and their codec. Bytes in, objects out; nothing else. */
+/**
+ * Public surface of proto: etcd's messages as plain objects, and their codec. Bytes in, objects out; nothing else. This
+ * package never looks up a field by name at run time.
+ */
 export * from "./entry-batch.ts";
 export * from "./gen/auth.ts";
 export * from "./gen/authpb.ts";

@@ -1,6 +1,7 @@
 /**
  * The public API of rafthttp, the peer transport that speaks etcd's wire protocol. Start reading at node-transport.ts.
- * The codecs do no I/O.
+ * The codecs do no I/O. This package never blocks a sender: if a queue is full, the message is dropped and raft is
+ * notified.
  */
 export { bindAddress } from "@quorate/tls";
 export { RafthttpError } from "./errors.ts";

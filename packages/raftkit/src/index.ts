@@ -1,4 +1,7 @@
-/** Public surface of raftkit: what both the database and `quorate/replicate` need around raft. */
+/**
+ * Public surface of raftkit: what both the database and `quorate/replicate` need around raft. This package never
+ * depends on what an entry means.
+ */
 export { commitInLog } from "./commit-in-log.ts";
 export type { LogRange } from "./log-reads.ts";
 export { PackedLog } from "./packed-log.ts";

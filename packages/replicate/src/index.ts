@@ -1,4 +1,16 @@
-/** What other packages of the workspace import. The published API, `quorate/replicate`, is library.ts. */
+/**
+ * What other packages of the workspace import. The published API, `quorate/replicate`, is library.ts.
+ *
+ * The library never interprets a command, prints, or exits the process. A command takes these steps:
+ *
+ * 1. `propose` checks and encodes it (running/running-replica.ts).
+ * 2. It gets a sequence number, and waits for a leader and for capacity in the send window (commands/proposals.ts).
+ * 3. The leader appends it, and sends it to the followers while its own disk syncs (loop/ready-loop.ts).
+ * 4. Committed entries are applied in order, a few milliseconds at a time (loop/apply-queue.ts).
+ * 5. Unless it is a duplicate, the program's `apply` runs, and the call gets its result (commands/machine-runner.ts).
+ *
+ * peers/admission/decide.ts decides whose messages reach raft.
+ */
 export { addressOf } from "./check-options.ts";
 export { jsonCodec } from "./codec.ts";
 export {

@@ -1,4 +1,7 @@
-/** Public surface of telemetry: logging, metrics, tracing, and notifications to systemd. */
+/**
+ * Public surface of telemetry: logging, metrics, tracing, and notifications to systemd. This package never knows a
+ * member, or changes what it observes.
+ */
 export {
   createLogger,
   LOG_LEVELS,
