@@ -1,6 +1,10 @@
 /**
  * `npm run bench -- client [--rounds N --calls N]`: the calls per CPU second of the client's process, for
  * `quorate/client` and for npm's `etcd3`, against one member. The two take turns, each time in a new process.
+ *
+ * Each client has its default options. A load is run twice, and the second run is measured: the user and system time of
+ * all threads of the client's process. There are 100 keys with values of 256 bytes. Gets are linearizable, and decoded
+ * to a string. The target is three times the calls of `etcd3`.
  */
 import { fork } from "node:child_process";
 import { once } from "node:events";

@@ -3,6 +3,11 @@
  * one member, and of BullMQ on one Redis that syncs every write. It installs BullMQ in a temporary folder. Then it
  * compares a queue that has finished many jobs with a new one, on Quorate and on etcd. The sides take turns.
  * `--baseline DIR` adds the member and the client of another built version to the comparison with BullMQ.
+ *
+ * One process pushes jobs of 256 bytes, and then runs them with an empty handler. Finished jobs are deleted. Each side
+ * warms up with 5,000 jobs, one at a time, and with one round that is left out. In the row of eight producers, each has
+ * its own client in that process, and pushes one job at a time to the same queue. The member that holds the finished
+ * jobs never compacts.
  */
 import { createRequire } from "node:module";
 import { join, resolve } from "node:path";

@@ -1,4 +1,4 @@
-/** The command line of `npm run bench -- etcd`. bench/README.md explains the flags. */
+/** The command line of `npm run bench -- etcd`. bench/README.md and `--list` explain the flags. */
 import { parseArgs } from "node:util";
 import { GROUPS, ROWS, type RowName, rowsNamed } from "./rows.ts";
 import { FULL, QUICK, type Scale } from "./scale.ts";

@@ -1,6 +1,20 @@
 /**
  * `npm run bench -- replicas` measures what two distant read replicas save the voters, and what a frozen one costs the
- * writes. bench/README.md has the method and the flags.
+ * writes.
+ *
+ * The voters' CPU should fall by half, and a frozen replica should leave the writes' p99 within 1.2 times. Each key of
+ * `DEFAULTS` is a flag. The keys have 1 KiB, under 100 prefixes. The voters get puts at random times. The watchers
+ * share 500 connections and watch one prefix each, and each linearizable list reads one prefix. The saving depends on
+ * this mix, because the voters keep the cost of the writes. The phases differ in who serves the watchers and lists:
+ *
+ * - voters: the voters, in a cluster without replicas.
+ * - replicas: two replicas that have just joined. Relays delay their peer traffic by 50 ms in each direction. Their
+ *   clients are not delayed.
+ * - frozen: one of them, as after a failover. The other gets SIGSTOP when the measurement begins.
+ *
+ * After one unmeasured phase, each round runs all three on the same voters, with `voters` first and last in turn. All
+ * processes share the machine, so latencies include waiting for a core. The run fails on a wrong number of events or
+ * listed keys, a refused call, an election, or a replica's list that is faster than its link.
  */
 import { availableParallelism } from "node:os";
 import { parseArgs } from "node:util";

@@ -1,4 +1,4 @@
-/** The rows of the benchmark: their names, units and goals, and the groups that they are in. */
+/** The rows of the benchmark: their names, units and goals, and their groups. methods.ts says how each is measured. */
 import type { Scale } from "./scale.ts";
 
 type ScaleRowName = `${"many" | "big"}-${"fill" | "anon" | "restart" | "loop"}`;
@@ -262,27 +262,6 @@ const OTHER: readonly Row[] = [
   { name: "start", work: "restart with # keys, until the first read", size: "startKeys", ...MILLIS, must: 2, aim: 0.5 },
 ];
 
-/** More about the load, for the rows that bench/README.md does not explain. */
-const DETAILS: Partial<Record<RowName, string>> = {
-  "fair-list": "three members; a put and a linearizable get in turn; both clients use the leader",
-  cold3: "from their 2nd to their 5th second",
-  first: "the load of lat3",
-  idle: "VmRSS as soon as all members are healthy",
-  failover: "SIGKILL; a follower gets a put every 10 ms",
-  silent: "like failover, with SIGSTOP: the leader's connections stay open",
-  sget3: "the load of get3",
-  p99: "the peak of etcd 3.7; 100,000 keys, 100 connections; from when a put was due; a rejected one counts as 10 s",
-  put1m: "one on each connection",
-  far: "a relay adds that round trip between the peers; the client is beside the leader; an election timeout of 1.5 s",
-  uput: "the load of put3, with a token",
-  loop: "the leader, sampled every 2 ms; once",
-  watch: "10 streams, 1,000 puts, 16 at a time; first put to last event, after an unmeasured pass",
-  range: "linearizable pages, on each of 10 connections",
-  rss100k: "VmRSS with mapped pages, a second later; no warm-up; once",
-  keys3: "100 x 10, after the first 100,000",
-  start: "like restart; each key is written once, with 256 bytes",
-};
-
 export const GROUPS: readonly Group[] = [
   { name: "everyday", title: "Three members on an ordinary day", rows: everydayRows("", "") },
   { name: "everyday-slow", title: "The same day with slow syncs", rows: everydayRows("slow-", ", syncs of 2 ms") },
@@ -330,15 +309,4 @@ export function rowsNamed(name: string): RowName[] {
 /** The row with the size of this run in its description. */
 export function withSize(row: Row, scale: Scale): Row {
   return row.size === undefined ? row : { ...row, work: row.work.replace("#", scale[row.size].toLocaleString("en")) };
-}
-
-/** The text of `--list`: a line for each group and each row. */
-export function listRows(scale: Scale): string {
-  const lineOf = ({ name, work }: Row): string =>
-    `  ${name.padEnd(16)} ${work}${name in DETAILS ? ` (${DETAILS[name]})` : ""}`;
-  const linesOf = ({ name, title, rows }: Group): string[] => [
-    `${name}: ${title}`,
-    ...rows.map((row) => lineOf(withSize(row, scale))),
-  ];
-  return GROUPS.flatMap(linesOf).join("\n");
 }

@@ -1,4 +1,13 @@
-/** `npm run bench -- library` runs the same service on quorate/replicate and on hashicorp/raft, in alternating rounds. */
+/**
+ * `npm run bench -- library` runs the same service on quorate/replicate and on hashicorp/raft, in alternating rounds.
+ *
+ * Each command of 128 bytes sets one of 10,000 rows of a map. Three processes sync their logs, and the callers are in
+ * the leader's process. Quorate has its default options, and so takes snapshots during the run. hashicorp/raft uses
+ * raft-wal, its fastest log, batches up to 512 entries, and takes no snapshots.
+ *
+ * Each load warms up, and is then measured for three seconds, in three rounds. The CPU time is that of all three
+ * processes, and the memory is anonymous memory.
+ */
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
