@@ -2,6 +2,17 @@
 # NPM_PACKAGE_NAME. Without that variable it fails and publishes nothing. CONTRIBUTING.md has the steps of a release.
 # It also attaches the archives and the separate libraries to a GitHub release, and pushes the images if the variable
 # IMAGE_NAME is set.
+#
+# The repository's owner sets up these things once:
+#
+# - NPM_PACKAGE_NAME is a name such as @OWNER/quorate, because `quorate` on npm belongs to an unrelated program.
+# - The workflow stores no token for npm, so an owner of the npm package must make it a trusted publisher:
+#       npm trust github PACKAGE --repo OWNER/REPOSITORY --file release.yml --env npm --allow-publish
+#   This needs npm 11.15, two-factor authentication, and a package that exists. So publish the very first version by
+#   hand, from the artifact `package`. A new trusted publisher expires unless it publishes within two days, so run the
+#   command just before the second release. Provenance needs a public repository.
+# - For images, IMAGE_NAME is REGISTRY/OWNER/NAME, and the environment `images` has the secrets REGISTRY_USER and
+#   REGISTRY_PASSWORD. The tags are VERSION, and VERSION-etcd-3.5 to VERSION-etcd-3.7, each for both processors.
 name: release
 on:
   push:
