@@ -6,7 +6,7 @@ const TESTS = "../tools/runner/main.ts";
 export const SUITES: Catalogue = {
   script: "suite",
   base: import.meta.url,
-  page: "docs/internals/TESTING.md",
+  page: "docs/internals/testing.md",
   entries: {
     artifacts: {
       does: "builds and uses the archive and the images, also as kubeadm's pod",

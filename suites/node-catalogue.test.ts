@@ -1,6 +1,6 @@
 /** Every command that CI, the workflows and the pages name must exist. */
 import assert from "node:assert/strict";
-import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { existsSync, globSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it } from "node:test";
 import { pathToFileURL } from "node:url";
@@ -65,19 +65,13 @@ describe("suites/catalogue", () => {
   it("has every script, suite and benchmark that CI and the pages name", () => {
     const { scripts } = JSON.parse(read("package.json"));
     const docs = readdirSync(join(ROOT, "docs"), { recursive: true }).filter((name) => name.endsWith(".md"));
-    const readmes = [
-      "packages",
-      "packages/sim",
-      "tools/runner",
-      ...Object.keys(SUITES.entries).map((name) => `suites/${name}`),
-    ]
-      .map((folder) => `${folder}/README.md`)
-      .filter((path) => existsSync(join(ROOT, path)));
+    const programs = globSync("{suites,bench}/**/*main.ts", { cwd: ROOT });
     const texts = [
       read(".ci/run"),
       read("tools/ci/jobs.ts").replace(/["`]suite /g, "npm run suite -- "),
       ...jobsOf("nightly").suite.strategy.matrix.script.map((script) => `npm run ${script}`),
-      ...["README.md", "CONTRIBUTING.md", ...readmes, ...docs.map((name) => `docs/${name}`)].map(read),
+      ...["README.md", "CONTRIBUTING.md", "packages/README.md", "bench/README.md"].map(read),
+      ...[...programs, ...docs.map((name) => `docs/${name}`)].map(read),
     ];
     const commands = [...texts.join("\n").matchAll(/npm run (?:-s |--silent )?([\w:]+)(?: -- ([a-z][\w-]*))?/g)];
     assert.ok(commands.length > 50);

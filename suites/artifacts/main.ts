@@ -1,6 +1,10 @@
 /**
  * `npm run suite -- artifacts [--quick]` builds the archive and the images, and uses them as the manual says. `--quick`
  * takes the images' package from the archive instead of compiling it again, builds one tag of etcd, and writes little.
+ *
+ * Each image must serve a write as process 1, with a read-only root and no shell. Under a kube-apiserver, etcd 3.6 and
+ * the image take turns on one directory, and must keep all objects. The images are skipped without root. The archive
+ * for arm64 is built but not run, and `--quick` leaves it out. The suite `machines` has Docker itself and a kubelet.
  */
 import { join } from "node:path";
 import { parseArgs } from "node:util";

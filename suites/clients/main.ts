@@ -2,6 +2,17 @@
  * `npm run suite -- clients [PART] [--seed N] [--reference ETCD] [--subject BIN] [--bite] [--quick | --slow]`: compares
  * a server with etcd through third-party clients. Prints a line per part and a summary; exits with 1 on any difference
  * that is not permitted. With `--prepare` it only downloads and builds what the parts need.
+ *
+ * etcd 3.5 is the reference, and Quorate the subject. parts.ts lists the parts, and `--slow` adds Java and Rust. A part
+ * whose tools are missing is skipped. etcdctl/normalise.ts and differential/permitted.ts say what may differ, and why.
+ * Python's etcd3-py is left out, because its leases have a race that also fails on etcd.
+ *
+ * To test the comparison, pass the reference as `--subject`: there must be no difference. `--bite` corrupts one
+ * character or field of the subject's responses, and prints each change that went unnoticed. All of those must be in
+ * values that may differ.
+ *
+ * The suite never sends what crashes etcd 3.5, loses data there, or has no defined response: an unknown alarm action, a
+ * transaction with a future revision to several members, and the requests that differential/random-requests.ts lists.
  */
 import { existsSync } from "node:fs";
 import { join } from "node:path";

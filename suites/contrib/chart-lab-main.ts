@@ -1,4 +1,10 @@
-/** `chart-lab-main [COMMAND...]` starts the chart's lab, and runs a shell or the command there, with Helm and kubectl. */
+/**
+ * `chart-lab-main [COMMAND...]` starts the chart's lab, and runs a shell or the command there, with Helm and kubectl.
+ *
+ * LAB_HELM=3 selects Helm 3, and LAB_DNS_SECONDS changes how long names are cached (30 s). `kubectl exec` and `kubectl
+ * logs` need a kubelet, which the lab lacks. Instead, `$QUORATE status` reaches the release `quorate`, and the volumes
+ * and logs are in $LAB_VOLUMES, named by the UIDs of their claims.
+ */
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { tempFolder } from "@quorate/testkit";

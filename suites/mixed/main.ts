@@ -2,6 +2,11 @@
  * `npm run suite -- mixed [--rounds N] [--versions 3.5,3.6] [--seed N] [--lanes N] [--keep]`: runs etcd and Quorate in
  * one cluster, and migrates it from one to the other and back. Prints a line per round and a table; exits with 1 if a
  * round failed. `--keep` also keeps the logs and history of rounds that passed.
+ *
+ * Half of the rounds reuse the data directories, and the others add and remove members. incidents.ts lists the faults,
+ * and harmful.ts the requests that are never sent. A round passes if HashKV matches on all members at every step, no
+ * member panics, and the simulator's checkers accept the history. Timing varies, so the replay of a failure is similar
+ * but not identical.
  */
 import { parseArgs } from "node:util";
 import { messageOf } from "@quorate/base";

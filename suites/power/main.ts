@@ -2,6 +2,13 @@
  * `npm run suite -- power [--count N] [--seed N] [SCENARIO...]`: cuts the power of real processes `count` times, with
  * the scenarios in turn. A scenario's first cut comes right after its procedure, and counts the procedure's syncs,
  * renames and unlinks. Each later cut comes before another one of those calls, until all have had their turn.
+ *
+ * Each member has an ext4 image on a loop device. A cut stops the processes, shuts the file systems down without
+ * flushing their journals, kills the processes, and mounts the images again. Everything must then start without help,
+ * and have all that it acknowledged. The scenarios named `large-*` use a store whose jobs need their own threads.
+ *
+ * A control runs first: a member whose syncs are skipped must lose writes. The guard in shutdown.c confines the
+ * shutdown to the suite's own images, and must never be disabled. Without root or loop devices the suite is skipped.
  */
 import assert from "node:assert/strict";
 import { parseArgs } from "node:util";

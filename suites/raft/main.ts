@@ -1,6 +1,17 @@
 /**
  * `npm run suite -- raft [--scripts N] [--seed N]`: etcd's raft runs random scripts, and ours must give the same output
- * at every step. Two controls show that the comparison can fail. README.md says what is compared.
+ * at every step. Two controls show that the comparison can fail.
+ *
+ * The program in generator/ draws about 600 commands for each script, and runs them on five nodes of etcd's
+ * `rafttest.InteractionEnv`. Our testkit replays the transcript. Every message, Ready and progress must be equal, but
+ * log lines are not compared. A transcript that differs is kept in data-raft/.
+ *
+ * The scripts lose and reorder messages. They must cover async storage, joint configurations, learners, transfers,
+ * compaction and reads. They have no restarts.
+ *
+ * The generator avoids the known differences from etcd's raft, and marks each such place with "Known difference". Three
+ * would occur in most scripts, so the testkit follows etcd there: it sends vote requests early, leaves snapshots out of
+ * `MustSync`, and proposes a configuration change as if it were forwarded.
  */
 import { copyFileSync, mkdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";

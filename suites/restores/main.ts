@@ -1,8 +1,8 @@
 /**
  * `npm run suite -- restores [--count N --kills N --seed N --sources quorate,etcd,s3]`: backs up three members of
- * Quorate, of etcd, and of Quorate to an encrypted bucket, under random writes and compactions, while the leader and the
- * backup are killed. Restores N random revisions of each, and compares a member on the result with what the cluster
- * returned for that revision.
+ * Quorate, of etcd, and of Quorate to an encrypted bucket, under random writes and compactions, while the leader and
+ * the backup are killed. Restores N random revisions of each, and compares a member on the result with what the cluster
+ * returned for that revision. Every tenth restore is of three members, whose hashes must be equal.
  */
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";

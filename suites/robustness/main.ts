@@ -2,6 +2,18 @@
  * `npm run suite -- robustness [--rounds N] [--seed N] [--keep] [KIND...]`: etcd's robustness checker validates clusters
  * under faults. The rounds take the kinds in turn. A control comes first, in which it must find a planted stale read.
  * The seed decides the faults, but the checker draws its own traffic.
+ *
+ * The checker is two unchanged programs of etcd, whose version is pinned in .ci/install. `traffic` sends etcd's or
+ * Kubernetes' requests for 5 to 15 s, with watches, compactions and defragmentations. `finally` then validates
+ * linearizability, the watches and the reads of old revisions against copies of the members' WALs. verdict.ts decides
+ * whether a round has passed. The requests time out after 200 ms, so on a busy machine too few of them succeed.
+ *
+ * Each round has a fresh cluster of three members, and one kind of fault:
+ * - kill, power: the leader, a follower or all members get SIGKILL, or lose their power.
+ * - pause, partition: one member is stopped, or cut off from its peers but not from clients, for up to 2 s.
+ * - mixed: one or two members are etcd 3.7, under kills, pauses and partitions.
+ *
+ * A failure prints a directory with the logs and the history. `--keep` also keeps those of rounds that passed.
  */
 import { join } from "node:path";
 import { parseArgs } from "node:util";

@@ -1,7 +1,8 @@
 /**
- * `npm run suite -- services [--seconds N --seed N --etcd PATH]`: installs the packed tarball in an empty folder. There,
- * three processes use the client as services do, with tokens of 3 s, through leader kills and a full restart. Exits
- * with 1 on a lost job, a wrong count, a missing registration, an unexpected error or a growing heap.
+ * `npm run suite -- services [--seconds N --seed N --etcd PATH]`: installs the packed tarball in an empty folder.
+ * There, three processes use the client as services do, with tokens of 3 s, through leader kills and a full restart.
+ * Exits with 1 on a lost job, a wrong count, a missing registration, an unexpected error or a growing heap. The user
+ * lacks the root role. Consumers are killed too, and the password changes during the run.
  */
 import { randomBytes } from "node:crypto";
 import { writeFileSync } from "node:fs";

@@ -1,6 +1,10 @@
 /**
  * `npm run suite -- upstream [PATTERN] [--subject BIN] [--lanes N]`: runs etcd's own end-to-end suite on this
  * server, and compares with the tests that etcd passes. Prints each failed test with its log, and a summary.
+ *
+ * build.sh builds the suite into node_modules/.cache/etcd-e2e, or into QUORATE_E2E_DIR. The tests of baseline.txt
+ * count, except those of the v2 API. They include six tests of the JSON gateway that only Debian's build of etcd fails.
+ * Each test runs in its own network namespace, and many have timeouts, so use an idle machine.
  */
 import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";

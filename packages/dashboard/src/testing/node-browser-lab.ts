@@ -1,6 +1,7 @@
 /**
  * Drives the dashboard in a real Chromium against real members. A test fails on any error in the page's console, and
- * `check` on any serious finding of axe-core. Without a browser the tests are reported as skipped.
+ * `check` on any serious finding of axe-core. Without a browser the tests are reported as skipped. `check` looks at
+ * both themes, and also fails if the page is wider than a phone.
  */
 import assert from "node:assert/strict";
 import { join } from "node:path";

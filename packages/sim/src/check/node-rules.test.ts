@@ -22,7 +22,7 @@ describe("sim/check/rules", () => {
   });
 
   it("has the same names as the simulator's page", () => {
-    const page = read("../../docs/internals/simulator.md");
+    const page = read("../../docs/internals/testing.md");
     assert.deepEqual(new Set(page.match(/\bC\d+ \([^)]+\)/g)), new Set(Object.keys(RULES).map(describeRule)));
   });
 });

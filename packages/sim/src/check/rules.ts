@@ -1,6 +1,15 @@
 /**
  * The numbered rules of the simulator, with their names. A violation is identified by a rule's number and a case, as
  * in "C1 stale read". The name is added only for a reader, so it can change without affecting stored failures.
+ *
+ * Some rules apply only to certain runs. These options of `npm run sim` give such a run:
+ *
+ * - C30 and C31 need a cut or a slowdown that lasts, and no other fault: --hint '{"only":["star","starve"]}'
+ * - C36 needs read replicas: --replicas
+ * - C37 needs slow links without faults, as in a third of the seeds with --slow.
+ * - C38 applies to plans without a hint, and to those with --hint '{"diagnosis":true}'
+ * - C40 applies to a fifth of the seeds, with auth disabled: --hint '{"shortStall":true}'
+ * - auth, lock and election need those clients: --hint '{"workload":{"users":3,"lockers":3,"candidates":3}}'
  */
 
 type Rule = {

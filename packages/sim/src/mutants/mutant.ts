@@ -22,7 +22,7 @@ export type Mutant = Patch & {
   readonly name: string;
   /** Whose bug it was, and what went wrong, in one sentence. */
   readonly bug: string;
-  /** The rule that should catch it, as docs/internals/simulator.md names it. */
+  /** The rule that should catch it, as docs/internals/testing.md names it. */
   readonly expects: string;
   /** Default: "cluster". "raft" is for bugs that need features which whole members do not use. */
   readonly arena?: Arena;
