@@ -14,7 +14,7 @@ jobs:
   test:
     name: ${{ matrix.os }}
     runs-on: ${{ matrix.os }}
-    # The suite has never run on macOS or Windows (docs/reference/platforms.md), so these two jobs only report.
+    # The suite has never run on macOS or Windows (docs/reference/guarantees.md), so these two jobs only report.
     continue-on-error: ${{ matrix.os != 'ubuntu-latest' }}
     timeout-minutes: 15
     strategy:

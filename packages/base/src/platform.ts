@@ -1,6 +1,6 @@
 /**
  * How the operating systems differ, as far as Quorate depends on it. Other product code asks for a property here, and
- * never compares the name of a system. docs/reference/platforms.md says which of them were tested.
+ * never compares the name of a system. docs/reference/guarantees.md says which of them were tested.
  */
 
 export type Platform = {
