@@ -3,7 +3,7 @@ PORTS=(2380 12380 22380)
 for n in 0 1 2; do substitute "bank-$n.bank:7000" "127.0.0.1:${PORTS[n]}"; done
 substitute '"0.0.0.0:7000"' 'new URL(process.env.OWN_URL).host'
 substitute '`/data/' '`data/'
-rest
+section Kubernetes
 
 cat > service.mjs <<'END'
 import { createServer } from "node:http";
@@ -57,5 +57,6 @@ stop m1
 pod m1
 await counts m1 1
 
+block "Restore a backup" 4
 node backup.mjs
 test -d new/member

@@ -12,7 +12,7 @@ import { type Demand, LARGEST_BYTES } from "./scarcity.ts";
 
 const MIN_SUCCESS = 0.7;
 const MAX_REPEATED = 0.1;
-/** The replicas learn from the first calls that fail. The README gives them two timeouts for that. */
+/** The replicas learn from the first calls that fail. Guarantee 6 gives them two timeouts for that. */
 const LEARNING_MS = 14_000;
 /** A short measurement can meet a replica that is still learning. So a low one is extended, and judged as a whole. */
 const MEASURED_MS = 10_000;

@@ -1,4 +1,4 @@
-# Lives through the example's year, and checks the data after each step.
+# Starts, backs up, moves, repairs, recovers and restores the SQLite example, and checks the data after each step.
 for ports in 7001/2380 7002/12380 7003/22380 7013/22381 7014/32381; do
   substitute ":${ports%/*}" ":${ports#*/}"
 done
@@ -11,13 +11,11 @@ has() { test "$(curl --silent "http://127.0.0.1:$2/seats")" = "$1"; }
 all_have() { local port; for port in "${@:2}"; do await has "$1" "$port"; done; }
 ANN='[{"seat":"A1","guest":"ann"}]'
 
-section "Run a replicated SQLite"
-block Start
-block Start 2
+for n in 1 2 3; do block Start $n; done
 all_have '[]' 2379 12379 22379
 section Start
+has "$ANN" 22379
 
-section "Test under faults"
 mkdir wrong
 cp simulate.mjs wrong
 sed 's/:now + 600000/random() % 1000/' database.mjs > wrong/database.mjs
@@ -51,18 +49,18 @@ throws(() => cut.digest(), /is cut short/);
 END
 
 section "Back up"
-for n in 1 2 3; do block "Move to new addresses" $n; done
+for n in 1 2; do block "Addresses and TLS" $n; done
 all_have "$ANN" 2379 12379 22379
-section "Move to new addresses"
+section "Addresses and TLS"
 
-for n in 1 2 3; do block "Replace a machine" $n; done
+section "Replace a replica"
 all_have "$ANN" 32379
-section "Replace a machine"
 
-for n in 1 2 3 4; do block "Recover from one survivor" $n; done
-all_have "$ANN" 32379
 section "Recover from one survivor"
+all_have "$ANN" 32379
+# The recovery has kept the command ids, so a retry gets its first result.
+test "$(curl --silent -X POST 'http://127.0.0.1:32379/hold?seat=A1&guest=ann&id=order-1')" = '{"changes":1}'
 
-for n in 1 2 3; do block "Restore a backup" $n; done
+for n in 1 2; do block "Restore a backup" $n; done
 all_have "$ANN" 2379 12379 22379
-rest
+block "Restore a backup" 3
