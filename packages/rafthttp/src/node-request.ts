@@ -39,6 +39,7 @@ export function secureContextOf(tls: Partial<TlsOptions>): ConnectionOptions & {
     ...options,
     ...clientOptions(options, rules),
     ...(serverName === undefined ? {} : { servername: serverName }),
+    // etcd offers HTTP/2 as well, but peers never use it.
     ALPNProtocols: ["http/1.1"],
     rejectUnauthorized: !verifiesNobody,
   };

@@ -10,6 +10,7 @@ import { StorageError, type StorageErrorCode } from "./errors.ts";
 import { lockByAddon } from "./node-file-lock.ts";
 
 const DIRECTORY_MODE = 0o700;
+/** etcd gives `.snap` files the mode 0644, but nobody else reads them. */
 const FILE_MODE = 0o600;
 /**
  * Long writes are split. On Linux a long write creates a large folio (a unit of the page cache), which makes later

@@ -1,6 +1,7 @@
 /**
  * etcd's Auth service: users, roles and login. Changes go through the log, and every member validates them when it
  * applies them (machine, auth-changes.ts). Reads are linearizable. A password never enters the log: only its hash does.
+ * etcd sends its reads through the log too, but they change nothing.
  */
 import { EMPTY_BYTES, equalBytes, fail } from "@quorate/base";
 import { checkRoot, isNameTooLong, memberBehavior } from "@quorate/machine";

@@ -6,7 +6,7 @@ import type { Call } from "../call/call.ts";
 import type { EtcdServer, PeerResponse } from "../etcd-server.ts";
 import { promoteMember } from "./changes.ts";
 
-/** The delay before a retry. */
+/** The delay before a retry. etcd retries at once, which occupies a core. */
 const RETRY_MS = 50;
 const HTTP_OK = 200;
 const HTTP_NOT_FOUND = 404;

@@ -18,7 +18,10 @@ import {
 import { AlarmAction, AlarmType, encodeUtf8, type InternalRaftRequestBody, newAlarmRequest } from "@quorate/proto";
 import { AutoCompaction, type AutoCompactionOptions } from "./auto-compaction.ts";
 
-/** How often the leader looks for expired leases, and how many it revokes at once (etcd: 500 ms, 1000 a second). */
+/**
+ * How often the leader looks for expired leases, and how many it revokes at once (etcd: 500 ms, 1000 a second). This
+ * bounds the work, so expiries need not be spread after a leader change, as etcd does.
+ */
 const EXPIRY_INTERVAL_MS = 500;
 const MAX_REVOKES = 500;
 const MAX_CHECKPOINTS = 1_000;

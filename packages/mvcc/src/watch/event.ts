@@ -17,7 +17,10 @@ const TAG_PREV_KV = 0x1a;
 const TAG_MOD_REVISION = 0x18;
 const TYPE_BYTES = 2;
 
-/** Looks up the KeyValue that a change replaced, for watchers that ask for `prev_kv`. */
+/**
+ * Looks up the KeyValue that a change replaced, for watchers that ask for `prev_kv`. etcd reads it when the response is
+ * sent. We read it when the event is queued, because a compaction could remove it in between.
+ */
 export interface PreviousRows {
   previousRow(change: Change): Uint8Array | undefined;
 }
