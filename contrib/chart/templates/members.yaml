@@ -112,6 +112,12 @@ spec:
           readinessProbe:
             httpGet: { path: /readyz, port: metrics }
             {{- if $wait }}
+            {{- /*
+            A probe that required all peers would let one dead member take the others out of the Service.
+            Kubernetes before 1.34 ignores the StatefulSet's field minReadySeconds for parallel pods. From 1.37, an
+            upgrade deletes all old pods at once that are ready but not yet available, so with that field an upgrade
+            right after `helm install --wait` would stop all voters.
+            */}}
             # The next pod restarts only after DNS caches have dropped this one's old address.
             initialDelaySeconds: {{ $wait }}
             {{- end }}

@@ -158,7 +158,11 @@ export class GrpcServer {
     this.#acceptor.receive(socket, (ready) => this.#sniff(ready));
   }
 
-  /** Leaves new HTTP/2 connections unanswered until `resume` or `suspend`, so that their clients send no calls. */
+  /**
+   * Leaves new HTTP/2 connections unanswered until `resume` or `suspend`, so that their clients send no calls. A held
+   * connection works as soon as the server resumes, whereas a closed one lets a client behind a load balancer try
+   * another member.
+   */
   hold(): void {
     this.#admit("hold");
   }

@@ -24,7 +24,10 @@ export type RunningServer = {
 };
 
 export type ServerDeps = {
-  /** Whether the data is discarded with the process. The member then writes without threads and without syncing. */
+  /**
+   * Whether the data is discarded with the process. The member then writes without threads and without syncing. The
+   * threads would take most of an embedded cluster's start.
+   */
   readonly isDisposable?: boolean | undefined;
   /** Set if the user cannot choose the advertised peer URL, so that another one in the membership is no mistake. */
   readonly acceptsOtherPeerUrls?: boolean | undefined;

@@ -1,4 +1,7 @@
-/** Makes `crc32c` use the CPU's instruction through `@node-rs/crc32`, on the platforms that have a build of it. */
+/**
+ * Makes `crc32c` use the CPU's instruction through `@node-rs/crc32`, on the platforms that have a build of it. That is
+ * four times as fast for 10 KB. For a short input, the native call costs more than it saves.
+ */
 import { createRequire } from "node:module";
 import { accelerateCrc32c, type Crc32c } from "@quorate/base";
 

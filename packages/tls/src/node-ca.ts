@@ -66,7 +66,9 @@ export class Ca {
     return signCertificate(terms, this.#key);
   }
 
-  /** Returns a revocation list in DER for these serial numbers, which are in hex. */
+  /**
+   * Returns a revocation list in DER for these serial numbers, which are in hex. etcd 3.6 and later read no other form.
+   */
   revoke(serials: readonly string[]): Uint8Array {
     const terms = { ...this.#identity, serials, fromMs: Date.now() - BACKDATE_MS, untilMs: this.untilMs };
     return signRevocationList(terms, this.#key);

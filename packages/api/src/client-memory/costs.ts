@@ -1,6 +1,8 @@
 /**
- * What clients hold open, and the memory that each such thing takes. docs/adr/0025 says how the costs are measured. The
- * transports know the costs of their calls, header fields and requests.
+ * What clients hold open, and the memory that each such thing takes. Each cost is the growth of the heap and of the
+ * process after a full collection. The transports know the costs of their calls, header fields and requests.
+ * server/src/tests/process-account.test.ts checks them within a factor of two. The kernel's send buffers and the rows
+ * that slow lists pin are left out, because they have their own limits.
  */
 
 /**

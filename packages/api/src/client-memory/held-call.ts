@@ -7,7 +7,8 @@ import type { HeldKind } from "./costs.ts";
 
 /**
  * Fails the call if its client holds too much. That can also happen after this function has returned, because a token
- * may take time to verify. The status is Unavailable, so that clients do what they do when a member has died.
+ * may take time to verify. The status is Unavailable, so that clients do what they do when a member has died. On
+ * ResourceExhausted, clientv3 would end all its watches.
  */
 export function holdCall<Req, Res>(
   call: Call<Req, Res>,

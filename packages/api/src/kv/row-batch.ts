@@ -75,7 +75,10 @@ function encodeSome(w: Writer, batch: RowBatch, first: number, source: BatchSour
   return i;
 }
 
-/** Returns valid protobuf that is as long as the batch, and has no rows. */
+/**
+ * Returns valid protobuf that is as long as the batch, and has no rows. It completes a failed response: after half a
+ * message, grpc-go reports `INTERNAL` whatever the status is, and clientv3 does not retry that.
+ */
 export function fillerOf({ places, byteLength }: RowBatch): Uint8Array {
   const w = new Writer(new Uint8Array(byteLength));
   for (let at = 2; at < places.length; at += 3) {

@@ -1,7 +1,8 @@
 /**
  * Manages the CA, the keys and the certificates in a cluster's folder. Revoking a certificate requires its serial
  * number, even after a renewal has replaced the file. So every certificate is archived in `issued/NAME` before it is
- * used. Replaced keys are archived there too, and the file `days` has the lifetime that was last asked for.
+ * used. Replaced keys are archived there too, and the file `days` has the lifetime that was last asked for. A renewal
+ * normally keeps the key, so a revocation covers every certificate of a key.
  */
 
 import { createHash, createPrivateKey, X509Certificate } from "node:crypto";
@@ -60,7 +61,10 @@ export class Certificates {
     this.#dir = dir;
   }
 
-  /** Creates the CA and an empty revocation list. Existing files, from the operator or an earlier run, are kept. */
+  /**
+   * Creates the CA and an empty revocation list. Existing files, from the operator or an earlier run, are kept. Members
+   * get the empty list, so that the first revocation needs no restart.
+   */
   async createCa(): Promise<void> {
     const [cert, key] = [join(this.#dir, "ca.crt"), join(this.#dir, "ca.key")];
     if (!pathExists(cert)) {

@@ -10,7 +10,8 @@
 
 /**
  * The revision is the Unix time at this rate. A higher rate would reach 15 digits sooner than this one does, in 2060.
- * Lua's cjson, which APISIX uses, rounds such a number, so that a watch starts at the wrong revision.
+ * Lua's cjson, which APISIX uses, rounds such a number, so that a watch starts at the wrong revision. Until 2028, the
+ * result is above what release 0.7.0 gives at its rate of a million a second.
  */
 const REVISIONS_PER_MS = 35;
 /** A higher revision means that the clock is wrong by millennia, and would leave too few safe integers. */

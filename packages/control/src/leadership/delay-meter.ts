@@ -73,12 +73,13 @@ class Series {
 export class DelayMeter {
   /**
    * For each kind of delay, the value reached in seven of the last ten averaging intervals. It decides whether this
-   * member is slow.
+   * member is slow. A pause of the process fills only one interval, and seven leave time for a transfer within 15 s.
    */
   sustained: Delays = NO_DELAYS;
   /**
    * For each kind of delay, the value reached in the worst quarter of the recent averaging intervals. It is never below
-   * `sustained`. Peers compare their own delays with it.
+   * `sustained`. Peers compare their own delays with it. If members on shared storage slow down together, a peer's
+   * value thus rises before a member finds itself slow.
    */
   recent: Delays = NO_DELAYS;
   readonly #options: Pick<LeaderPolicyOptions, "tickMs" | "slotMs" | "floorsMs">;

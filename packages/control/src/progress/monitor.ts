@@ -15,7 +15,7 @@
  * A stalled stage also blocks the later stages in this table, so only the first stalled stage is reported.
  *
  * Monitoring causes no traffic on an idle member. The monitor requests a read index only when somebody asks for the
- * member's state, and then retries until the read succeeds. docs/adr/0023 explains the design.
+ * member's state, and then retries until the read succeeds. docs/adr/0010 explains the design.
  */
 import type { HealthReport } from "@quorate/proto";
 import { PeerProgress } from "./peer-progress.ts";

@@ -7,7 +7,7 @@
  *
  * So the members run a two-phase commit. The initial member with the lowest ID is the coordinator. It proceeds only
  * while all initial members report that they are empty. Each member polls its peers, and so sees each peer's states in
- * order. See docs/adr/0011.
+ * order. See docs/adr/0012.
  *
  * 1. The coordinator announces an attempt, and the other members list the backup's files.
  * 2. The coordinator lists the files last, and announces a plan that says what to restore.

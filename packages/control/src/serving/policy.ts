@@ -7,7 +7,7 @@
  *
  * So a member starts closed, and proves that it is current by applying entries up to a read index. A read index is the
  * leader's commit index at the time of the request. If the member lags later, it surveys the other voters, and closes
- * only if a majority of all voters is current. A member that keeps up sends no requests. docs/adr/0015 explains the
+ * only if a majority of all voters is current. A member that keeps up sends no requests. docs/adr/0010 explains the
  * design.
  *
  *     state       open  meaning

@@ -12,6 +12,7 @@ import { type Message, MessageType } from "@quorate/proto";
 import { payloadsSize } from "@quorate/raft";
 import { type Effects, stepWithin } from "../events.ts";
 
+/** Pacing at 10 ms doubles the followers' lag, and lowers the peak rate. */
 export const PACE_MS = 5;
 /** Once the appends that are held for a follower reach this size, they are sent at once. */
 const MAX_HELD_BYTES = 8 * 1024;

@@ -33,6 +33,7 @@ const ELECTIONS_TO_FORWARD = 3;
  * at most `MAX_GROUP_DELAY_MS`.
  */
 const MIN_GROUPED_IN_FLIGHT = 128;
+/** Holding proposals until the previous batch is committed would lower the peak rate. */
 const MAX_GROUP_DELAY_MS = 10;
 
 export type ProposerParts<W> = {

@@ -89,7 +89,10 @@ export class TreeIndex {
     writeRowLength(leaf.view, leaf.valueAt(slot), length);
   }
 
-  /** Records the length of a row that was read, if it is the newest of its key. */
+  /**
+   * Records the length of a row that was read, if it is the newest of its key. The length is only a cache, so a wrong
+   * one fails just one call.
+   */
   correctRowLength(row: Uint8Array, main: number, sub: number): void {
     const key = this.get(rowKey(row));
     if (key?.modMain === main && key.modSub === sub) key.rowLength = row.length;

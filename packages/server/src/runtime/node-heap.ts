@@ -31,7 +31,10 @@ export function openHeap(): Heap | undefined {
   };
 }
 
-/** Triggers an incremental collection. `gc()` would block the event loop, and would not shrink the young generation. */
+/**
+ * Triggers an incremental collection, which pauses for 5 to 15 ms. `gc()` would not shrink the young generation, and
+ * its flavor `last-resort` blocks the event loop for 75 ms and more.
+ */
 function collect(shrinks: boolean): void {
   if (shrinks) {
     setFlagsFromString("--optimize-for-size");

@@ -1,7 +1,8 @@
 /**
  * Notifies systemd of the member's state, for units with `Type=notify`. Node cannot send datagrams to a unix socket, so
  * this runs `systemd-notify`, which comes with systemd. The unit needs `NotifyAccess=all`, because the message comes
- * from another process.
+ * from another process. Only this status and the log show that a member waits to start, because an open metrics port
+ * would silence the alert QuorateMemberDown.
  */
 import { execFile } from "node:child_process";
 import { printable, redactText } from "@quorate/flags";
