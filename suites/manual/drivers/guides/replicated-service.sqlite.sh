@@ -56,10 +56,9 @@ section "Addresses and TLS"
 section "Replace a replica"
 all_have "$ANN" 32379
 
-section "Recover from one survivor"
+for n in 1 2 3; do block "Recover from one survivor" $n; done
 all_have "$ANN" 32379
-# The recovery has kept the command ids, so a retry gets its first result.
-test "$(curl --silent -X POST 'http://127.0.0.1:32379/hold?seat=A1&guest=ann&id=order-1')" = '{"changes":1}'
+section "Recover from one survivor"
 
 for n in 1 2; do block "Restore a backup" $n; done
 all_have "$ANN" 2379 12379 22379
