@@ -1,10 +1,19 @@
 /** commands.md: the client commands, and the separate programs, which declare their flags as etcd's tools do. */
 import * as cli from "@quorate/cli";
 import { environmentName, type Command as Program } from "@quorate/flags";
-import { code, fenced, link, page, prose, table } from "./markdown.ts";
+import { code, fenced, link, page, prose } from "./markdown.ts";
 
-/** @param path such as "quorate lease grant". */
-type Section = { readonly path: string; readonly blocks: readonly string[] };
+type FlagItem = { readonly name: string; readonly spelling: string; readonly about: string };
+type Section = {
+  /** Such as "quorate lease grant". */
+  readonly path: string;
+  readonly blocks: readonly string[];
+  readonly flags: readonly FlagItem[];
+  readonly examples: readonly string[];
+};
+
+/** A shorter description is repeated, because it is quicker to read than a link is to follow. */
+const MIN_LINKED_LENGTH = 42;
 
 export function commandsPage(): string {
   // The table of client commands has placeholders for the separate programs, which replace them here.
@@ -19,20 +28,22 @@ export function commandsPage(): string {
   const isReplaced = ({ path }: Section): boolean => own.some((other) => `${other.path} `.startsWith(`${path} `));
   const sections = [...listed.filter((section) => !isReplaced(section)), ...own];
   const tops = [...new Set(listed.map(topOf))];
-  const globals = flagRows(cli.GLOBAL_FLAGS, (name) => [code(environmentName("ETCDCTL", name))]);
+  const ordered = tops.flatMap((top) => sections.filter((section) => topOf(section) === top));
+  const blocksOf = (section: Section): string[] => [
+    section.path === topOf(section) ? "" : `### ${section.path}`,
+    ...section.blocks,
+    flagList(section, ordered.slice(0, ordered.indexOf(section))),
+    fenced("sh", section.examples),
+  ];
   return page("Commands", [
-    "[The guide](../guides/cli.md) has examples, and [its reference](cli.md) the exit codes. Without a command, `quorate` starts a member with [these flags](flags.md).",
-    tops.map((top) => link(top).replace("`quorate ", "`")).join(", "),
+    "[The guide](../guides/cli.md) has examples and the exit codes. Without a command, `quorate` starts a member with [these flags](flags.md).",
+    tops.map(shortLink).join(", "),
     "## Global flags",
-    "They go before or after the command. A flag overrides its variable. The commands whose usage ends in `[flags]` " +
-      "take only the flags that are listed with them.",
-    table(["flag", "variable", "description"], globals),
-    ...tops.flatMap((top) => [
-      `## ${top}`,
-      ...sections
-        .filter((section) => topOf(section) === top)
-        .flatMap(({ path, blocks }) => [path === top ? "" : `### ${path}`, ...blocks]),
-    ]),
+    "They go before or after the command. Each overrides its variable, such as " +
+      `${code(environmentName("ETCDCTL", "dial-timeout"))} for \`--dial-timeout\`. ` +
+      "The commands whose usage ends in `[flags]` take only the flags that are listed with them.",
+    listOf(itemsOf(cli.GLOBAL_FLAGS)),
+    ...tops.flatMap((top) => [`## ${top}`, ...ordered.filter((section) => topOf(section) === top).flatMap(blocksOf)]),
   ]);
 }
 
@@ -47,29 +58,47 @@ function sectionsOf(row: cli.Command, parent: string): Section[] {
   const path = `${parent} ${name}`;
   const text = prose(about) + aliases.map((alias) => ` Also ${code(`${parent} ${alias}`)}.`).join("");
   if ("commands" in row)
-    return [{ path, blocks: [text, fenced("sh", examples)] }, ...row.commands.flatMap((sub) => sectionsOf(sub, path))];
-  const flags = table(["flag", "description"], flagRows(row.flags ?? {}));
-  return [{ path, blocks: [code(`${path} ${row.args ?? ""}`.trim()), text, flags, fenced("sh", examples)] }];
+    return [{ path, blocks: [text], flags: [], examples }, ...row.commands.flatMap((sub) => sectionsOf(sub, path))];
+  const synopsis = row.args === undefined ? "" : code(`${path} ${row.args}`);
+  return [{ path, blocks: [synopsis, text], flags: itemsOf(row.flags ?? {}), examples }];
 }
 
-function flagRows(flags: cli.Flags, more: (name: string) => string[] = () => []): string[][] {
-  return Object.entries(flags).map(([key, { short, value, about }]) => {
-    const name = cli.flagName(key);
-    return [spelling(name, short, value), ...more(name), prose(about)];
-  });
+function itemsOf(flags: cli.Flags): FlagItem[] {
+  return Object.entries(flags).map(([key, { short, value, about }]) => itemOf(cli.flagName(key), short, about, value));
 }
 
 function sectionOf({ name: path, usage, about = [], notes = [], sections = [] }: Program): Section {
-  const rows = sections
+  const flags = sections
     .flatMap(([, flags]) => flags)
-    .map(({ name, short, initial, help }) => [spelling(name, short), code(initial), prose(help)]);
+    .map(({ name, short, initial, help }) =>
+      itemOf(name, short, initial === "" || initial === "false" ? help : `${help}; default ${initial}`),
+    );
   const synopses = usage.map(([synopsis]) => code(synopsis));
-  return {
-    path,
-    blocks: [...synopses, ...[...about, ...notes].map(prose), table(["flag", "default", "description"], rows)],
-  };
+  return { path, blocks: [...synopses, ...[...about, ...notes].map(prose)], flags, examples: [] };
 }
 
-function spelling(name: string, short: string | undefined, value = ""): string {
-  return [code(short && `-${short}`), code(`--${name} ${value}`.trim())].filter(Boolean).join(", ");
+function itemOf(name: string, short: string | undefined, about: string, value = ""): FlagItem {
+  const spelling = [code(short && `-${short}`), code(`--${name} ${value}`.trim())].filter(Boolean).join(", ");
+  return { name, spelling, about };
+}
+
+function listOf(flags: readonly FlagItem[]): string {
+  return flags.map(({ spelling, about }) => `- ${spelling}: ${prose(about)}`).join("\n");
+}
+
+/** Lists the flags of a section. Those that an earlier section describes in the same words get a link to it instead. */
+function flagList({ flags }: Section, earlier: readonly Section[]): string {
+  const sourceOf = ({ name, about }: FlagItem): string | undefined =>
+    about.length < MIN_LINKED_LENGTH
+      ? undefined
+      : earlier.find((other) => other.flags.some((flag) => flag.name === name && flag.about === about))?.path;
+  const groups = Map.groupBy(flags, sourceOf);
+  const links = [...groups].flatMap(([path, same]) =>
+    path === undefined ? [] : [`- ${same.map(({ spelling }) => spelling).join(", ")}: see ${shortLink(path)}`],
+  );
+  return [listOf(groups.get(undefined) ?? []), ...links].filter(Boolean).join("\n");
+}
+
+function shortLink(path: string): string {
+  return link(path).replace("`quorate ", "`");
 }

@@ -5,12 +5,15 @@ import { busyMetrics, EVERY_SOURCE, FIGURES, renderMetrics } from "@quorate/serv
 import { GrpcMetrics } from "@quorate/telemetry";
 import { code, page, prose, table } from "./markdown.ts";
 
-const HEAD = ["name", "type", "labels", "help"];
+const HEAD = ["name", "type and labels", "help"];
 
 export function metricsPage(): string {
   const member = rowsOf(renderMetrics(busyMetrics(), EVERY_SOURCE, FIGURES));
   const verify = { method: "restore", failures: 0, hasPassed: true, passedMs: 0 } as const;
   const isOurs = ([name]: readonly string[]): boolean => name?.includes("quorate_") === true;
+  const proxy = rowsOf(renderProxyMetrics(new GrpcMetrics(false), FIGURES));
+  const isShared = (row: readonly string[]): boolean => member.some((other) => other.join() === row.join());
+  const shared = proxy.filter(isShared).map(([name]) => name);
   return page("Metrics", [
     "A metric with labels appears with its first series, and one of an optional feature when that is enabled. " +
       "[The monitoring guide](../guides/monitor.md) says which to watch.",
@@ -27,7 +30,11 @@ export function metricsPage(): string {
     table(HEAD, rowsOf(renderBackupMetrics({ ...NOT_STARTED, verify }))),
     "## gRPC proxy",
     "At `/proxy/metrics` of `quorate grpc-proxy start`. Its `/metrics` are those of a member.",
-    table(HEAD, rowsOf(renderProxyMetrics(new GrpcMetrics(false), FIGURES))),
+    table(
+      HEAD,
+      proxy.filter((row) => !isShared(row)),
+    ),
+    `It also reports these of a member's metrics about itself: ${shared.join(", ")}.`,
   ]);
 }
 
@@ -35,6 +42,6 @@ function rowsOf(exposition: string): string[][] {
   const families = exposition.matchAll(/^# HELP (\w+) (.*)\n# TYPE \1 (\w+)\n((?:\w.*\n)+)/gm);
   return Array.from(families, ([, name, help = "", type = "", series = ""]) => {
     const labels = new Set(series.match(/(?<=[{,])(?!le=|quantile=)\w+(?==")/g));
-    return [code(name), type, [...labels].map(code).join(", "), prose(help)];
+    return [code(name), labels.size === 0 ? type : `${type} by ${[...labels].map(code).join(", ")}`, prose(help)];
   });
 }
