@@ -23,7 +23,11 @@ const ETCDUTL: Command = {
 
 const DEFRAG: Command = {
   name: "etcdutl defrag",
-  about: ["Releases the free space in a stopped member's database. It needs disk space for a copy of the data."],
+  about: [
+    "Releases the free space in a stopped member's database. It needs disk space for a copy of the data.",
+    "The database keeps its format and owner. If etcd has used the directory after Quorate, nothing changes, and " +
+      "Quorate releases the space at its next start.",
+  ],
   usage: [["etcdutl defrag --data-dir DIR"]],
   sections: [["Flags", [flag("string", "data-dir", "", "the member's data directory")]]],
   hidden: [WRITE_OUT, LOCK_TIMEOUT],
@@ -31,7 +35,11 @@ const DEFRAG: Command = {
 
 const HASHKV: Command = {
   name: "etcdutl hashkv",
-  about: ["Prints the hash of all stored revisions. PATH is a snapshot, a data directory, or member/snap/db in one."],
+  about: [
+    "Prints the hash of all stored revisions. PATH is a snapshot, a data directory, or member/snap/db in one.",
+    "For a directory of Quorate, the hash includes the changes in the WAL. The command needs temporary space for up " +
+      "to two copies of the data.",
+  ],
   usage: [["etcdutl hashkv PATH [flags]"]],
   sections: [["Flags", [flag("uint", "rev", "0", "hash up to this revision; 0 is the latest"), WRITE_OUT]]],
   hidden: [LOCK_TIMEOUT],

@@ -15,13 +15,18 @@ const COMMON: Pick<Leaf, "flags" | "isEtcdctl" | "run"> = {
 export const endpoint: Command = {
   name: "endpoint",
   summary: "ask each endpoint",
-  about: "Asks each endpoint separately. The output and the exit codes are those of etcdctl.",
+  about:
+    "Asks each endpoint separately. The output and the exit codes are those of etcdctl. If an endpoint does not " +
+    "respond, the command names it, prints the results of the others, and exits with 1. `status` needs no quorum.",
   commands: [
     {
       ...COMMON,
       name: "health",
       summary: "check that each endpoint serves reads",
-      about: "Reads through each endpoint, which needs a quorum, and looks for alarms. Exits 1 unless all are healthy.",
+      about:
+        "Reads through each endpoint, which needs a quorum, and looks for alarms. Exits 1 unless all are healthy. " +
+        "A learner is unhealthy, and so is a read that takes over 5 seconds or --command-timeout. A read that is " +
+        "denied counts as a success.",
     },
     { ...COMMON, name: "status", summary: "print each endpoint's version, size and raft state" },
     {

@@ -15,6 +15,7 @@ const listMembers = command({
   name: "list",
   aliases: ["ls"],
   summary: "list the members",
+  about: "Lists the members, with the lag of each read replica that responds within 2 seconds.",
   flags: { consistency: choice(["l", "s"], "linearizable, or serializable, which needs no quorum") },
   async run({ connect, out }, _, { consistency }) {
     const db = await connect();

@@ -14,9 +14,11 @@ export const dev: Command = command({
   name: "dev",
   summary: "start a local cluster",
   about:
-    "Runs a cluster on 127.0.0.1 until Ctrl-C. Its data and logs are in the directory, by default ./data, and " +
-    "the next start continues with them. Without --port it starts at 2379, and avoids ports that are in use. " +
-    "Web pages on this machine may call it.",
+    "Runs a cluster on 127.0.0.1 until Ctrl-C. Its data and logs are in the directory, by default ./data, and the " +
+    "next start continues with them. Without --port it starts at 2379, and avoids ports that are in use. Web " +
+    "pages on this machine may call it.\n\n" +
+    "The first start in a directory fixes the number of members and their ports. All members stop if a voter " +
+    "exits or the command is killed. To let a removed read replica join again, delete its directory.",
   args: "[dir]",
   flags: {
     dataDir: option("DIR", "the same as the argument", text),

@@ -24,8 +24,10 @@ export const load: Command = command({
   summary: "put keys from JSON Lines",
   about:
     "Puts the keys of a file that `dump` wrote, or of standard input. Every line is checked before anything " +
-    "changes. Existing keys are overwritten, and others are kept. A long file takes several transactions. " +
-    "A key returns to its old lease if that still exists, and otherwise gets a new lease with the same TTL.",
+    "changes. Existing keys are overwritten, and others are kept. A long file takes several transactions. A key " +
+    "returns to its old lease if that still exists, and otherwise gets a new lease with the same TTL.\n\n" +
+    "The input is UTF-8, and may have a byte order mark, any line ending and blank lines. Piped input is copied " +
+    "to a temporary file. An interrupted load says how far it got, and is safe to run again.",
   args: "[file]",
   flags: {
     addPrefix: option("PREFIX", "put this in front of every key", text),

@@ -24,8 +24,14 @@ export const lock: Command = command({
   summary: "hold a lock",
   about:
     "Waits for a lock, holds it until the program and its descendants have exited, and exits with the program's " +
-    "code. If the lock is lost, they are stopped and the exit code is 6. " +
-    "ETCD_LOCK_REV holds a fencing token. Without a program, holds the lock until Ctrl-C.",
+    "code. If the lock is lost, they are stopped and the exit code is 6. ETCD_LOCK_REV holds a fencing token. " +
+    "Without a program, holds the lock until Ctrl-C.\n\n" +
+    "Signals are forwarded to the program and its descendants. If only descendants remain, a second Ctrl-C sends " +
+    "them SIGTERM. If the lock is lost or this command is killed, they get SIGTERM, and SIGKILL after a twentieth " +
+    "of --ttl, which is before the lease can expire.\n\n" +
+    "A daemon with its own session may keep running if the program exits without a signal from this command. Only " +
+    "on Linux is a descendant found after its parent has exited. On Windows, the command waits only for the " +
+    "program itself, which can be a batch file, and a lost lock ends the process tree at once.",
   args: "<name> [program...]",
   flags: {
     ttl: TTL,

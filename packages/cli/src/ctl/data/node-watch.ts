@@ -27,8 +27,9 @@ export const watch: Command = command({
   name: "watch",
   summary: "follow changes",
   about:
-    "Prints every change of a key or a range once and in order, also when members fail. A program after -- runs for " +
-    "each change, with the value on standard input and etcdctl's ETCD_WATCH_* variables.",
+    "Prints every change of a key or a range once and in order, also when members fail. A program after -- runs " +
+    "for each change, with the value on standard input and etcdctl's ETCD_WATCH_* variables. Those are KEY, " +
+    "VALUE, EVENT_TYPE and REVISION, quoted as by etcdctl.",
   // The key is optional here, because it may come from an environment variable, as in etcdctl.
   args: "[key] [end] [program...]",
   flags: { ...WATCH_FLAGS, initial: toggle("begin with the current values") },

@@ -87,7 +87,9 @@ function failedJobsCommand(action: Action, summary: string): Command {
 export const queue: Command = {
   name: "queue",
   summary: "show and retry jobs",
-  about: "Works on a queue of quorate/client. Its name includes the namespace of the client, if that has one.",
+  about:
+    "Works on a queue of quorate/client. Its name includes the namespace of the client, if that has one. A " +
+    "command exits with 1 if an ID is not that of a job in the required state.",
   commands: [
     status,
     list,

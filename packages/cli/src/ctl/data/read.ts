@@ -53,7 +53,12 @@ export const DECODE_FLAGS: Record<"decode" | "showSecrets", Flag<boolean>> = {
 export const get: Command = command({
   name: "get",
   summary: "print a value or a range",
-  about: "Prints the value of a key, and exits 1 if there is none. For a range, prints keys and values.",
+  about:
+    "Prints the value of a key, and exits 1 if there is none. For a range, prints keys and values. A range is " +
+    "read in pages, all at one revision.\n\n" +
+    "With --decode, the first line names the format. A value of no known format is printed as text, and control " +
+    "characters are escaped even in a pipe. With --json too, an entry has `format` and `decoded` instead of " +
+    "`value`, in which bytes are hexadecimal and long numbers are strings.",
   args: "<key> [end]",
   flags: { ...GET_FLAGS, ...DECODE_FLAGS },
   examples: [

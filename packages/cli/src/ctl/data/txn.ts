@@ -40,10 +40,11 @@ export const txn: Command = command({
   name: "txn",
   summary: "run a transaction",
   about:
-    "Reads three parts from standard input, each ended by an empty line: comparisons, the requests to run if all of " +
-    "them hold, and the requests to run otherwise. Prints SUCCESS or FAILURE, and the results.\n\n" +
-    'A comparison is TARGET("KEY") OPERATOR "VALUE", with the target value, version, create, mod or lease, and the ' +
-    "operator =, !=, < or >. A request is a get, put or del.",
+    "Reads three parts from standard input, each ended by an empty line: comparisons, the requests to run if all " +
+    "of them hold, and the requests to run otherwise. Prints SUCCESS or FAILURE, and the results.\n\n" +
+    'A comparison is TARGET("KEY") OPERATOR "VALUE", with the target value, version, create, mod or lease, and ' +
+    "the operator =, !=, < or >. A request is a get, put or del. Put flags such as --yes on the request's line. " +
+    "Quoted text can have Go's escapes, such as \\xff.",
   flags: { interactive: toggle("accepted for compatibility with etcdctl", { short: "i", isHidden: true }) },
   examples: [String.raw`printf 'value("mode") = "slow"\n\nput mode fast\n\nget mode\n' | quorate txn`],
   async run(context) {

@@ -37,7 +37,9 @@ export const DELETE_FLAGS: typeof RANGE_FLAGS & Record<"range" | "prevKv" | "yes
 export const put: Command = command({
   name: "put",
   summary: "set a key",
-  about: "Sets a key. Without a value, stores standard input byte for byte.",
+  about:
+    "Sets a key. Without a value, stores standard input byte for byte. Empty input is refused; give an empty " +
+    "argument to store an empty value.",
   args: "<key> [value]",
   flags: { ttl: option("SECONDS", "delete the key after this time", seconds), ...PUT_FLAGS },
   examples: ["quorate put config/mode fast", "quorate put config/logo < logo.png", "quorate put flags -- --verbose"],
