@@ -27,7 +27,11 @@ export const ui: Command = command({
   summary: "serve the dashboard",
   about:
     "Serves the dashboard on 127.0.0.1 until Ctrl-C, for a cluster of Quorate or etcd. It connects with the " +
-    "connection flags, so the browser needs no certificate. The page asks for the access code that this prints.",
+    "connection flags, so the browser needs no certificate. The page asks for the access code that this prints. " +
+    "The code is new at each start, and --json prints `url` and `code`.\n\n" +
+    "It uses gRPC and one endpoint at a time, and switches if that stops responding. On a control plane node of " +
+    "kubeadm, run it as root in /etc/kubernetes/pki/etcd, with --cacert ca.crt --cert healthcheck-client.crt " +
+    "--key healthcheck-client.key.",
   flags: {
     port: option("PORT", "listen on this port; default: a free one", whole),
     readOnly: toggle("refuse every request that changes the cluster"),

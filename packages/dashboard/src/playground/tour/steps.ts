@@ -1,6 +1,8 @@
 /**
  * The steps of docs/guides/walkthrough.md, in the order in which they happen. Each step has the trace point that
  * reports it, the route of the request through the picture, and the form that the request has afterwards.
+ * The real raft library performs steps 5 to 16, 28, and R2 to R4. The model performs the others, in place of the
+ * example service.
  */
 import { BEFORE_READY } from "../model/running-member.ts";
 import type { Part } from "./layout.ts";
