@@ -15,19 +15,24 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: No voter reports that it has a leader. quorate status says what to do.
+          summary: >-
+            No voter reports that it has a leader. quorate status says what to do. If you have removed all targets or
+            renamed their job, this alert ends after a day.
       - alert: QuorateMemberDown
         expr: up == 0 and quorate:member_is_replica == 0
         for: 3m
         labels: { severity: warning }
         annotations:
-          summary: The member {{ $labels.instance }} is down. quorate status says what to do.
+          summary: >-
+            The member {{ $labels.instance }} is down. quorate status says what to do. If you have removed the member,
+            remove its target.
       - alert: QuorateReplicaDown
         expr: (up == 0 or etcd_server_has_leader == 0) and quorate:member_is_replica == 1
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: The read replica {{ $labels.instance }} is down or cut off.
+          summary: >-
+            The read replica {{ $labels.instance }} is down or cut off. Start it, or check its network.
   - name: quorate-service
     rules:
       - alert: QuorateMemberCutOff
@@ -49,13 +54,17 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: A voter cannot reach the member with the ID {{ $labels.Remote }}. quorate status names it.
+          summary: >-
+            A voter cannot reach the member with the ID {{ $labels.Remote }}. quorate status names it. Start that member
+            if it is down, or check the network between the two.
       - alert: QuorateCommitsStalled
         expr: sum by (cluster, namespace, job) (avg_over_time(quorate_server_stalled{cause="commit"}[2m])) > 0.25
         for: 3m
         labels: { severity: critical }
         annotations:
-          summary: The leader cannot commit its entries, so writes fail. quorate status names the cause.
+          summary: >-
+            The leader cannot commit its entries, so writes fail. quorate status names the cause. Check the followers'
+            disks, and whether the network loses large packets.
       - alert: QuorateMemberStalled
         expr: >-
           avg_over_time(quorate_server_stalled{cause!="commit"}[2m]) > 0.25
@@ -64,19 +73,24 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: >-
-            The member {{ $labels.instance }} makes no progress ({{ $labels.cause }}), so its clients fail.
-            quorate status says what to do.
+            The member {{ $labels.instance }} makes no progress ({{ $labels.cause }}), so its clients fail. quorate
+            status says what to do. Check its network for the causes append and read, and otherwise its disk and its
+            log.
       - alert: QuorateReplicaStalled
         expr: avg_over_time(quorate_server_stalled[2m]) > 0.25 and ignoring (cause) quorate_server_is_replica == 1
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: The read replica {{ $labels.instance }} makes no progress ({{ $labels.cause }}).
+          summary: >-
+            The read replica {{ $labels.instance }} makes no progress ({{ $labels.cause }}). Check its network for the
+            causes append and read, and otherwise its disk and its log.
       - alert: QuorateLeaderSteppedDown
         expr: increase(quorate_server_leader_transfers_total{reason="stall"}[1h]) > 0
         labels: { severity: warning }
         annotations:
-          summary: The member {{ $labels.instance }} gave up the leadership because it could not commit. Check its network.
+          summary: >-
+            The member {{ $labels.instance }} gave up the leadership because it could not commit. Check its network.
+            Large packets from this member may be lost.
       - alert: QuorateFrequentElections
         expr: >-
           max by (cluster, namespace, job) (
@@ -108,13 +122,17 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: The member has reached its limit of open files, and turns new clients away.
+          summary: >-
+            The member has reached its limit of open files, and turns new clients away. Find the client that leaks
+            connections, or raise the limit.
       - alert: QuorateOtherHistory
         expr: quorate_history_superseded == 1
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: The member serves no keys, because its directory is from before a restore or a forced start.
+          summary: >-
+            The member serves no keys, because its directory is from before a restore or a forced start. To choose the
+            history to keep, see docs/guides/recover.md#members-of-another-history
   - name: quorate-certificates
     rules:
       - alert: QuorateCertificateExpiring
@@ -125,7 +143,9 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: The {{ $labels.use }} certificate {{ $labels.subject }} is due for renewal.
+          summary: >-
+            The {{ $labels.use }} certificate {{ $labels.subject }} is due for renewal. Renew the certificate, replace
+            the CA, or remove an unused CA from the CA files.
       - alert: QuorateCertificateInvalid
         expr: >-
           quorate_certificate_expiry_timestamp_seconds{use!="trusted-ca"} < time()
@@ -134,7 +154,9 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: >-
-            The {{ $labels.use }} certificate {{ $labels.subject }} has expired or is not yet valid, so new connections fail.
+            The {{ $labels.use }} certificate {{ $labels.subject }} has expired or is not yet valid, so new connections
+            fail. Renew it, or check the clocks. Do not restart members before that, because their open connections
+            still work.
   - name: quorate-members
     rules:
       - alert: QuorateRefusingWrites
@@ -148,25 +170,33 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: The member is approaching its memory limit, at which writes are rejected.
+          summary: >-
+            The member is approaching its memory limit, at which writes are rejected. Check the retention and the number
+            of keys, and size the memory for them.
       - alert: QuorateDiskFillingUp
         expr: predict_linear(quorate_disk_free_bytes[1h], 4 * 3600) < 0
         for: 30m
         labels: { severity: warning }
         annotations:
-          summary: At the rate of the last hour, the member's disk is full within four hours.
+          summary: >-
+            At the rate of the last hour, the member's disk is full within four hours. Find out which files grow. If it
+            is the database, `quorate top --sort written` shows who writes.
       - alert: QuorateDiskLow
         expr: quorate_disk_free_bytes < 512 * 1024 * 1024
         for: 5m
         labels: { severity: critical }
         annotations:
-          summary: Less than 512 MiB are free on the member's disk.
+          summary: >-
+            Less than 512 MiB are free on the member's disk. Delete other files or enlarge the disk, but keep all files
+            of the data directory.
       - alert: QuorateEventLoopSlow
         expr: quorate_event_loop_delay_seconds{quantile="0.99"} > 0.1
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: Work waits over 100 ms for the event loop, which can cause elections. The member needs more CPU.
+          summary: >-
+            Work waits over 100 ms for the event loop, which can cause elections. The member needs more CPU. If
+            expensive requests are the cause, quorate top finds them.
       - alert: QuorateMemberSlow
         expr: avg_over_time(quorate_server_slow[5m]) > 0.5
         for: 2m
@@ -182,12 +212,16 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: The disk of {{ $labels.instance }} takes over 100 ms for a sync, which delays all writes.
+          summary: >-
+            The disk of {{ $labels.instance }} takes over 100 ms for a sync, which delays all writes. Check it for
+            throttling and other load, or use a faster one.
       - alert: QuorateUncleanStops
         expr: max_over_time(quorate_server_unclean_stops_recent[10m]) >= 3
         labels: { severity: warning }
         annotations:
-          summary: The member {{ $labels.instance }} was killed or has crashed {{ $value }} times within an hour.
+          summary: >-
+            The member {{ $labels.instance }} was killed or has crashed {{ $value }} times within an hour. Look for the
+            OOM killer or a failing liveness probe, and read the log before its last start.
       - alert: QuorateMemberCatchingUp
         expr: avg_over_time(quorate_server_catching_up[10m]) > 0.25
         for: 10m
@@ -199,7 +233,9 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: The read replica {{ $labels.name }} is down, cut off or slow. The voters are not affected.
+          summary: >-
+            The read replica {{ $labels.name }} is down, cut off or slow. The voters are not affected. Start it or check
+            its network. If it is gone for good, remove it.
       - alert: QuorateRetentionNeeded
         expr: quorate_retention_needed == 1 unless quorate_server_is_replica == 1
         for: 10m
@@ -210,14 +246,18 @@ groups:
         expr: increase(quorate_auto_defrag_total{result="failure"}[2h]) > 0
         labels: { severity: warning }
         annotations:
-          summary: An automatic defragmentation failed. The member's log says why.
+          summary: >-
+            An automatic defragmentation failed. The member's log says why. Fix that cause, and the member tries again
+            by itself.
   - name: quorate-repair
     rules:
       - alert: QuorateRepaired
         expr: time() - quorate_repair_last_timestamp_seconds < 3600 and quorate_repair_last_timestamp_seconds > 0
         labels: { severity: warning }
         annotations:
-          summary: The member has replaced its damaged data with that of a healthy member.
+          summary: >-
+            The member has replaced its damaged data with that of a healthy member. Check its disk for errors. The data
+            needs no action.
       - alert: QuorateAuditLogBlocked
         expr: quorate_audit_blocked == 1
         for: 2m
@@ -254,7 +294,9 @@ groups:
         for: 10m
         labels: { severity: critical }
         annotations:
-          summary: No backup process reports metrics.
+          summary: >-
+            No backup process reports metrics. Start the backup with --listen-metrics, and check that Prometheus scrapes
+            it.
       - alert: QuorateBackupDown
         expr: >-
           (
@@ -265,13 +307,17 @@ groups:
         for: 10m
         labels: { severity: critical }
         annotations:
-          summary: A backup process that reported metrics within the last day no longer does.
+          summary: >-
+            A backup process that reported metrics within the last day no longer does. Start it. If you have retired it,
+            this alert ends after a day.
       - alert: QuorateBackupBehind
         expr: last_over_time(quorate_backup_age_seconds[15m]) > 60 unless min_over_time(quorate_backup_standby[3m]) == 1
         for: 5m
         labels: { severity: critical }
         annotations:
-          summary: The newest state that can be restored is more than a minute old.
+          summary: >-
+            The newest state that can be restored is more than a minute old. Read the backup's log. Check its login, its
+            connection to the cluster, and its disk or bucket.
       - alert: QuorateBackupSnapshotOld
         expr: >-
           last_over_time(quorate_backup_snapshot_age_seconds[15m])
@@ -281,13 +327,17 @@ groups:
         for: 30m
         labels: { severity: warning }
         annotations:
-          summary: The last full snapshot is older than two intervals.
+          summary: >-
+            The last full snapshot is older than two intervals. Read the backup's log, and check that there is space for
+            a snapshot.
       - alert: QuorateBackupAuthBehind
         expr: last_over_time(quorate_backup_auth_age_seconds[15m]) > 300
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: A restore may lack changes to users and roles, or have auth disabled.
+          summary: >-
+            A restore may lack changes to users and roles, or have auth disabled. Check that the backup's user has the
+            role root, and that snapshots succeed.
       - alert: QuorateBackupFailing
         expr: last_over_time(quorate_backup_failing_tasks[15m]) > 0
         for: 15m
@@ -298,7 +348,10 @@ groups:
         expr: quorate_backup_gap_age_seconds < 3600 or increase(quorate_backup_gaps_total[1h]) > 0
         labels: { severity: warning }
         annotations:
-          summary: Changes were compacted before they were saved, or were too large to send, so some revisions cannot be restored.
+          summary: >-
+            Changes were compacted before they were saved, or were too large to send, so some revisions cannot be
+            restored. The backup takes a new snapshot by itself. Make the members' retention longer than the backup's
+            outages, and split very large deletions.
       - alert: QuorateBackupFork
         expr: quorate_backup_fork == 1
         labels: { severity: critical }
@@ -308,7 +361,10 @@ groups:
         expr: quorate_backup_refused == 1
         labels: { severity: critical }
         annotations:
-          summary: The cluster has started without its data, or is another one, and is not saved. Restore it from the backup, or use --take-over, which deletes the saved data after the retention.
+          summary: >-
+            The cluster has started without its data, or is another one, and is not saved. Restore it from the backup,
+            or use --take-over, which deletes the saved data after the retention. Before either, check the backup's
+            endpoints.
       - alert: QuorateBackupInDoubt
         expr: quorate_backup_in_doubt == 1
         labels: { severity: critical }
@@ -318,7 +374,9 @@ groups:
         expr: quorate_backup_missing_revisions > 0 or quorate_backup_damaged_files > 0
         labels: { severity: warning }
         annotations:
-          summary: Files of the backup are missing or damaged. `quorate backup verify` names them.
+          summary: >-
+            Files of the backup are missing or damaged. `quorate backup verify` names them. Check the disk, or the
+            bucket's lifecycle rules.
       - alert: QuorateBackupVerifyFailed
         expr: last_over_time(quorate_backup_verify_success[15m]) == 0
         labels: { severity: critical }
@@ -334,4 +392,6 @@ groups:
         for: 30m
         labels: { severity: warning }
         annotations:
-          summary: No test restore of the backup has passed for two days.
+          summary: >-
+            No test restore of the backup has passed for two days. Read the backup's log. If you have raised
+            --verify-interval, raise the two limits in this rule too.

@@ -16,7 +16,9 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, name: r1 }
             exp_annotations:
-              summary: The read replica r1 is down, cut off or slow. The voters are not affected.
+              summary: >-
+                The read replica r1 is down, cut off or slow. The voters are not affected. Start it or check its
+                network. If it is gone for good, remove it.
   - interval: 1m
     input_series:
       - { series: "quorate_memory_refusing_writes", values: 0x9 1x20 }
@@ -38,7 +40,9 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning }
             exp_annotations:
-              summary: The member is approaching its memory limit, at which writes are rejected.
+              summary: >-
+                The member is approaching its memory limit, at which writes are rejected. Check the retention and the
+                number of keys, and size the memory for them.
   - interval: 1m
     input_series:
       - { series: "quorate_disk_free_bytes", values: 10e9x120 10e9-50e6x150 }
@@ -49,7 +53,9 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning }
             exp_annotations:
-              summary: At the rate of the last hour, the member's disk is full within four hours.
+              summary: >-
+                At the rate of the last hour, the member's disk is full within four hours. Find out which files grow. If
+                it is the database, `quorate top --sort written` shows who writes.
   - interval: 1m
     input_series:
       - { series: "quorate_disk_free_bytes", values: 1e9x9 5e8x20 }
@@ -60,7 +66,9 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical }
             exp_annotations:
-              summary: Less than 512 MiB are free on the member's disk.
+              summary: >-
+                Less than 512 MiB are free on the member's disk. Delete other files or enlarge the disk, but keep all
+                files of the data directory.
   - interval: 1m
     input_series:
       - { series: 'quorate_event_loop_delay_seconds{quantile="0.99"}', values: 0.01x9 0.2x20 }
@@ -71,7 +79,9 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, quantile: "0.99" }
             exp_annotations:
-              summary: Work waits over 100 ms for the event loop, which can cause elections. The member needs more CPU.
+              summary: >-
+                Work waits over 100 ms for the event loop, which can cause elections. The member needs more CPU. If
+                expensive requests are the cause, quorate top finds them.
   # m1 closes again and again, and m2 catches up once.
   - interval: 1m
     input_series:
@@ -112,7 +122,9 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, result: "failure" }
             exp_annotations:
-              summary: An automatic defragmentation failed. The member's log says why.
+              summary: >-
+                An automatic defragmentation failed. The member's log says why. Fix that cause, and the member tries
+                again by itself.
   - interval: 1m
     input_series:
       - { series: "quorate_repair_last_timestamp_seconds", values: 0x9 600x20 }
@@ -123,7 +135,9 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning }
             exp_annotations:
-              summary: The member has replaced its damaged data with that of a healthy member.
+              summary: >-
+                The member has replaced its damaged data with that of a healthy member. Check its disk for errors. The
+                data needs no action.
   - interval: 1m
     input_series:
       - { series: "quorate_audit_blocked", values: 0x9 1x20 }
@@ -193,7 +207,9 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical }
             exp_annotations:
-              summary: No backup process reports metrics.
+              summary: >-
+                No backup process reports metrics. Start the backup with --listen-metrics, and check that Prometheus
+                scrapes it.
   - interval: 1m
     input_series:
       - { series: "quorate_backup_age_seconds", values: 1x9 61+60x20 }
@@ -204,7 +220,9 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical }
             exp_annotations:
-              summary: The newest state that can be restored is more than a minute old.
+              summary: >-
+                The newest state that can be restored is more than a minute old. Read the backup's log. Check its login,
+                its connection to the cluster, and its disk or bucket.
   - interval: 1m
     input_series:
       - { series: "quorate_backup_last_snapshot_timestamp_seconds", values: 60x70 }
@@ -216,7 +234,9 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning }
             exp_annotations:
-              summary: The last full snapshot is older than two intervals.
+              summary: >-
+                The last full snapshot is older than two intervals. Read the backup's log, and check that there is space
+                for a snapshot.
   - interval: 1m
     input_series:
       - { series: "quorate_backup_gaps_total", values: 0x9 1x20 }
@@ -227,7 +247,10 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning }
             exp_annotations:
-              summary: Changes were compacted before they were saved, or were too large to send, so some revisions cannot be restored.
+              summary: >-
+                Changes were compacted before they were saved, or were too large to send, so some revisions cannot be
+                restored. The backup takes a new snapshot by itself. Make the members' retention longer than the
+                backup's outages, and split very large deletions.
   # A gap before the first scrape.
   - interval: 1m
     input_series:
@@ -240,7 +263,10 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning }
             exp_annotations:
-              summary: Changes were compacted before they were saved, or were too large to send, so some revisions cannot be restored.
+              summary: >-
+                Changes were compacted before they were saved, or were too large to send, so some revisions cannot be
+                restored. The backup takes a new snapshot by itself. Make the members' retention longer than the
+                backup's outages, and split very large deletions.
   # A backup in a bucket is up to 10 s old, and older during a short outage of the service.
   - interval: 1m
     input_series:
@@ -268,7 +294,9 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical }
             exp_annotations:
-              summary: The newest state that can be restored is more than a minute old.
+              summary: >-
+                The newest state that can be restored is more than a minute old. Read the backup's log. Check its login,
+                its connection to the cluster, and its disk or bucket.
   # A process that keeps exiting.
   - interval: 1m
     input_series:
@@ -280,7 +308,9 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical }
             exp_annotations:
-              summary: The newest state that can be restored is more than a minute old.
+              summary: >-
+                The newest state that can be restored is more than a minute old. Read the backup's log. Check its login,
+                its connection to the cluster, and its disk or bucket.
   # The backup's clock is ahead.
   - interval: 1m
     input_series:
@@ -294,7 +324,9 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning }
             exp_annotations:
-              summary: The last full snapshot is older than two intervals.
+              summary: >-
+                The last full snapshot is older than two intervals. Read the backup's log, and check that there is space
+                for a snapshot.
   # The target of one of two backups is down.
   - interval: 1m
     input_series:
@@ -308,7 +340,9 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, job: j }
             exp_annotations:
-              summary: A backup process that reported metrics within the last day no longer does.
+              summary: >-
+                A backup process that reported metrics within the last day no longer does. Start it. If you have retired
+                it, this alert ends after a day.
   # Job a has lost its target, and job b has got another.
   - interval: 1m
     input_series:
@@ -322,7 +356,9 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, job: a }
             exp_annotations:
-              summary: A backup process that reported metrics within the last day no longer does.
+              summary: >-
+                A backup process that reported metrics within the last day no longer does. Start it. If you have retired
+                it, this alert ends after a day.
   - interval: 1m
     input_series:
       - { series: "quorate_backup_auth_age_seconds", values: 1x9 301+60x20 }
@@ -333,7 +369,9 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning }
             exp_annotations:
-              summary: A restore may lack changes to users and roles, or have auth disabled.
+              summary: >-
+                A restore may lack changes to users and roles, or have auth disabled. Check that the backup's user has
+                the role root, and that snapshots succeed.
   - interval: 1m
     input_series:
       - { series: "quorate_backup_failing_tasks", values: 1x20 }
@@ -366,7 +404,10 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical }
             exp_annotations:
-              summary: The cluster has started without its data, or is another one, and is not saved. Restore it from the backup, or use --take-over, which deletes the saved data after the retention.
+              summary: >-
+                The cluster has started without its data, or is another one, and is not saved. Restore it from the
+                backup, or use --take-over, which deletes the saved data after the retention. Before either, check the
+                backup's endpoints.
   - interval: 1m
     input_series:
       - { series: "quorate_backup_in_doubt", values: 0x4 1x5 }
@@ -389,7 +430,9 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning }
             exp_annotations:
-              summary: Files of the backup are missing or damaged. `quorate backup verify` names them.
+              summary: >-
+                Files of the backup are missing or damaged. `quorate backup verify` names them. Check the disk, or the
+                bucket's lifecycle rules.
   - interval: 1m
     input_series:
       - { series: "quorate_backup_missing_revisions", values: 0x5 }
@@ -400,7 +443,9 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning }
             exp_annotations:
-              summary: Files of the backup are missing or damaged. `quorate backup verify` names them.
+              summary: >-
+                Files of the backup are missing or damaged. `quorate backup verify` names them. Check the disk, or the
+                bucket's lifecycle rules.
   - interval: 1m
     input_series:
       - { series: "quorate_backup_verify_success", values: _x5 1x4 0x9 1x5 }
@@ -431,10 +476,14 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, job: a, instance: "1" }
             exp_annotations:
-              summary: No test restore of the backup has passed for two days.
+              summary: >-
+                No test restore of the backup has passed for two days. Read the backup's log. If you have raised
+                --verify-interval, raise the two limits in this rule too.
           - exp_labels: { severity: warning, job: b }
             exp_annotations:
-              summary: No test restore of the backup has passed for two days.
+              summary: >-
+                No test restore of the backup has passed for two days. Read the backup's log. If you have raised
+                --verify-interval, raise the two limits in this rule too.
   - interval: 1m
     input_series:
       - { series: "quorate_retention_needed", values: 0x9 1x20 }

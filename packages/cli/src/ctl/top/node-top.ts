@@ -41,7 +41,11 @@ export const top: Command = command({
     "Shows the users, addresses, prefixes and keys with the most calls, rows scanned, and bytes read, written and " +
     "sent to watchers in the last minute, on all members. Also lists slow requests, the watchers that lag most, " +
     "the clients that hold the most open, and how often each rule of --limits and --audit-policy has matched. " +
-    "Needs the root role. On a terminal it refreshes: s changes the order, and q ends it. Otherwise it prints once.",
+    "Needs the root role. On a terminal it refreshes: s changes the order, and q ends it. Otherwise it prints " +
+    "once. It needs no quorum, unless you log in with a password. Names are escaped even in a pipe.\n\n" +
+    "The figures of a rule are totals since it was loaded, and MEMBERS lists the members that have it. Changing a " +
+    "limit's mode resets DELAYED and REFUSED. An audit rule is named by its position, and counts the calls that " +
+    "it has decided since the policy's last reload.",
   examples: ["quorate top", "quorate top --by prefix --sort rows", "quorate top --by rule", "quorate top --json"],
   flags: {
     by: choice(GROUPS, "show only this table"),
