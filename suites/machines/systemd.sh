@@ -96,7 +96,7 @@ reboot_of_the_leader() {
 audit_log_under_logrotate() {
   add_setting 1 ETCD_AUDIT_LOG=/var/log/quorate/audit.log
   await is_healthy
-  page reference/audit
+  page guides/audit
   root_block_on 1 logrotate
   ETCDCTL_ENDPOINTS=https://10.0.0.1:2379 start_writes
   for _ in 1 2 3 4; do

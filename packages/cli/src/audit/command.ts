@@ -42,6 +42,11 @@ export const AUDIT: Command = {
     "Merges the files of --audit-log by time, and prints the records that match all flags. Each member records only " +
       "the calls that it received, so give the files of all members. The rotated files beside them are read too. A " +
       "file named *.gz or *.zst is decompressed, and - is standard input.",
+    "To read one file alone, give it as standard input. A record that is in several files is printed once. The " +
+      "members' clocks can differ, so only the revision gives the true order of writes.",
+    "--deletions selects deleted keys and ranges, also in transactions, unlocks, resignations, and ended leases.",
+    "Standard error reports incomplete lines, a policy that has dropped changes, and a log that ends without a stop. " +
+      "If a file is damaged, the rest is still searched, and the exit code is 1.",
     "MAYBE marks a record that does not prove the match, and GAP a time whose records may be missing.",
     "Who deleted a key: quorate audit */audit.log --key /config/db --deletions",
   ],
