@@ -19,7 +19,10 @@ id_of_m3() { grep -oP '^m3\s+\K\w+' status.log; }
 
 old_id=$(id_of_m3)
 on 3
-section "Under systemd, on the same machine"
+# These are the steps of "A member is down" in recover.md. The deployed settings must be enough for them.
+systemctl stop quorate
+mv "$MACHINE/var/lib/quorate" "$MACHINE/var/lib/quorate.old"
+systemctl start --no-block quorate
 check_replacement 3
 
 old_id=$(id_of_m3)
