@@ -21,7 +21,7 @@ section "Raising the revision"
 section "Single snapshots"
 crash m1
 mv data/m1 old
-rest
+section "Restoring from a member's directory"
 
 for directory in from-backup restored from-member; do
   rm m1.log

@@ -9,6 +9,6 @@ substitute s3://my-bucket/production "$BACKUP"
 quorate backup list "$BACKUP" --json > before.json
 background drill "Run a drill"
 await logs drill "ready to serve"
-rest
+section "Run a drill"
 stop drill
 quorate backup list "$BACKUP" --json | cmp - before.json
