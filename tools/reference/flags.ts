@@ -11,7 +11,7 @@ export function flagsPage(): string {
     `Each flag has a variable in capitals, such as ${code(environmentName("ETCD", "data-dir"))} for \`--data-dir\`.`,
     "`--config-file PATH` (`ETCD_CONFIG_FILE`) reads all settings from a YAML or JSON file, and ignores flags and " +
       "variables. A flag's key there is its name, unless the description gives another; a dot marks a section. " +
-      "A [restriction of certificates](security.md#restrictions-that-would-have-no-effect) must be in the file, " +
+      "A [restriction of certificates](../guides/security.md#restrictions-that-would-have-no-effect) must be in the file, " +
       "or the member does not start.",
     ...groups.flatMap((name) => [
       `## ${name}`,

@@ -1,5 +1,5 @@
 /**
- * Public surface of backup: the running backup, and the readers of its folder (docs/internals/backup.md).
+ * Public surface of backup: the running backup, and the readers of its folder (docs/internals/formats.md).
  *
  * This package never changes a finished file, and never mixes two histories in one series.
  */

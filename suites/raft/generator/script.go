@@ -1,4 +1,4 @@
-// Draws the commands of one script. "Known difference" marks where a script avoids a row of docs/internals/divergence.md.
+// Draws the commands of one script. "Known difference" marks where a script avoids a row of packages/raft/README.md#differences-from-etcd-ioraft.
 
 package main
 

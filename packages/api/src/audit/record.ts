@@ -1,5 +1,5 @@
 /**
- * The format of an audit record: one line of JSON (docs/reference/audit.md). It is built from a request's `CallRecord`,
+ * The format of an audit record: one line of JSON (docs/guides/audit.md#records). It is built from a request's `CallRecord`,
  * which holds no value, password or token. This code runs for every put, so for speed it builds the line by
  * concatenation.
  */

@@ -2,7 +2,7 @@
  * Encodes the blocks of the change log. Each file of the log, called a segment, is a sequence of blocks. A block holds
  * whole revisions and marks. A mark records which revision the cluster had at a certain time.
  *
- * The caller compresses the payload. docs/internals/backup.md describes the layout.
+ * The caller compresses the payload. docs/internals/formats.md describes the layout.
  */
 import { bytesFromLatin1, concatBytes, crc32c, latin1FromBytes, viewOf } from "@quorate/base";
 import {

@@ -35,7 +35,7 @@ export const renew: Command = command({
         out.note("The CA is renewed. Every machine and application needs the new ca.crt.");
         if (isRenumbered)
           out.note(
-            "It has a new serial number. If you have signed certificates by hand, first read docs/reference/security.md#renewing-the-ca",
+            "It has a new serial number. If you have signed certificates by hand, first read docs/guides/security.md#renewing-the-ca",
           );
       }
       for (const identity of chosen) {
@@ -96,7 +96,7 @@ export const revoke: Command = command({
         "A certificate that this folder lacks stays valid, such as one from a newer copy of the folder.",
         isApplication
           ? `To end the access of every certificate and password of this name, run: quorate user delete ${name}`
-          : "To end the access of such a certificate, replace the CA: docs/reference/security.md#replacing-the-ca",
+          : "To end the access of such a certificate, replace the CA: docs/guides/security.md#replacing-the-ca",
       );
     });
   },

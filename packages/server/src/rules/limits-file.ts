@@ -1,4 +1,4 @@
-/** Converts a parsed limits file into rules (docs/reference/limits.md). Each function throws a `RuleError`. */
+/** Converts a parsed limits file into rules (docs/guides/limits.md#rules). Each function throws a `RuleError`. */
 import { type LimitRule, newRate, parseNetwork, type Quota, type Rate } from "@quorate/api";
 import { parseGoDuration, quote } from "@quorate/flags";
 import type { FileNode } from "../config/file/tree.ts";

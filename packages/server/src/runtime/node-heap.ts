@@ -1,6 +1,6 @@
 /**
  * Controls the size of V8's heap while the process runs. V8 has no API for that, only flags that it reads at each
- * collection. The reasons and measurements are in docs/adr/0007-memory-follows-the-load.md.
+ * collection. The reasons and measurements are in docs/adr/0002-running-well-on-node.md#memory-follows-the-load.
  */
 import { setFlagsFromString } from "node:v8";
 import { freeBytes } from "@quorate/base";

@@ -1,4 +1,4 @@
-/** Which V8 runs this process, and the thresholds of its compilers (docs/adr/0002-what-helps-v8.md). */
+/** Which V8 runs this process, and the thresholds of its compilers (docs/adr/0002-running-well-on-node.md). */
 import { setFlagsFromString } from "node:v8";
 
 /**

@@ -38,6 +38,6 @@ function check(tls: TlsConfig | undefined, verifiers: Verifiers): void {
     );
     if (fault === undefined) continue;
     const flag = verifiers === "peers" ? "--peer-trusted-ca-file" : "--trusted-ca-file";
-    throw new StartError("BadTls", `${flag}: ${fault}. Replace that CA, as docs/reference/security.md describes`);
+    throw new StartError("BadTls", `${flag}: ${fault}. Replace that CA, as docs/guides/security.md describes`);
   }
 }

@@ -85,7 +85,7 @@ describe("storage/bbolt/writer", () => {
     assertSameContent(bytes, []);
   });
 
-  it("writes the bytes that docs/internals/bbolt.md draws", () => {
+  it("writes the bytes that docs/internals/storage.md draws", () => {
     const bytes = imageOf([bucket("key", [{ key: textBytes("a"), value: textBytes("10") }])], 1024);
     const hex = (from: number, to: number): string => bytes.subarray(from, to).toHex();
     const rest = "02000000000000000000000000000000" + "ffffffffffffffff0300000000000000";
