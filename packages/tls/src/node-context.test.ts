@@ -46,5 +46,3 @@ describe("tls/node-context, whom a client trusts", () => {
     assert.match((await refusal(t, names, { issuer })) ?? "", /issuer|verify/);
   });
 });
-
-describe("tls/node-system-cas", () => {});
