@@ -26,8 +26,8 @@ image:
 
 storage:
   # Raise it in proportion to the quota, which is 2 GiB by default. The same holds for backup.storage.size.
-  # To raise it later, enlarge the claims, run `kubectl delete statefulset NAME --cascade=orphan`, which leaves the
-  # pods running, and then upgrade with the new size.
+  # To raise the members' size later, enlarge their claims, run `kubectl delete statefulset NAME --cascade=orphan`,
+  # which leaves the pods running, and then upgrade with the new size.
   size: 10Gi
   # The default is the cluster's default class.
   className: ""
