@@ -1,6 +1,6 @@
 /**
- * `npm run bench -- restart [MB]`: one of three replicas runs the SQLite example's machine in a process of its own, with
- * 1,024 MB of rows and 400,000 commands since its snapshot. Fails if a stop takes 5 s, or the start after it 2 s.
+ * `npm run bench -- restart [MB]`: one of three replicas runs the SQLite example's machine in a process of its own,
+ * with 1,024 MB of rows and 400,000 commands since its snapshot. Fails if a stop takes 5 s, or the start after it 2 s.
  *
  * That follower is stopped and started three times, and then killed. A start lasts from the new process until its first
  * `read()`, with the files in the page cache.

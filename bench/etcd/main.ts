@@ -1,4 +1,7 @@
-/** `npm run bench -- etcd`: puts the same loads on etcd and on Quorate in turns, and reports ratios. See bench/README.md. */
+/**
+ * `npm run bench -- etcd`: puts the same loads on etcd and on Quorate in turns, and reports ratios. See
+ * bench/README.md.
+ */
 import { mkdtempSync, readFileSync } from "node:fs";
 import { homedir, tmpdir } from "node:os";
 import { join } from "node:path";
@@ -24,7 +27,10 @@ function log(line: string): void {
   process.stdout.write(`${line}\n`);
 }
 
-/** A run of only some rows can leave the headlines as they are. Their test fails until the other rows have been measured. */
+/**
+ * A run of only some rows can leave the headlines as they are. Their test fails until the other rows have been
+ * measured.
+ */
 function updateHeadlines(): void {
   try {
     writeHeadlines();

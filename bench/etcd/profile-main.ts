@@ -1,7 +1,7 @@
 /**
- * `npm run bench -- profile NAME [--seconds N] [--keys N] [--top N]`: runs Quorate under the load of one row, with Node's
- * profiler in every member. Writes .cpuprofile files (for Chrome's DevTools or speedscope) and prints each thread's top
- * functions.
+ * `npm run bench -- profile NAME [--seconds N] [--keys N] [--top N]`: runs Quorate under the load of one row, with
+ * Node's profiler in every member. Writes .cpuprofile files (for Chrome's DevTools or speedscope) and prints each
+ * thread's top functions.
  *
  * `LOADS` has the names, and the files go to a new directory under bench/results. Idle time is left out, but a thread
  * that sleeps in `Atomics.wait`, as the storage thread does, appears under the waiting function. `(program)` is native

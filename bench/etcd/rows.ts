@@ -73,7 +73,9 @@ export type RowName =
   | "keys3"
   | "start";
 
-/** `must` and `aim` bound the ratio of our figure to the baseline's: from below if more is better, otherwise from above. */
+/**
+ * `must` and `aim` bound the ratio of our figure to the baseline's: from below if more is better, otherwise from above.
+ */
 export type Row = {
   readonly name: RowName;
   readonly work: string;
@@ -284,7 +286,9 @@ export const GROUPS: readonly Group[] = [
 
 export const ROWS: readonly Row[] = GROUPS.flatMap(({ rows }) => rows);
 
-/** `--rows release` selects these rows, which bench/RESULTS.md publishes. The others serve work on one part of the code. */
+/**
+ * `--rows release` selects these rows, which bench/RESULTS.md publishes. The others serve work on one part of the code.
+ */
 const RELEASE: readonly RowName[] = [
   ...(["load-cpu", "load-disk", "load-anon", "load-p99", "quiet-cpu", "lease-cpu", "list-time"] as const),
   ...(["rest-first", "rest-settled"] as const),

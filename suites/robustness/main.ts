@@ -1,7 +1,7 @@
 /**
- * `npm run suite -- robustness [--rounds N] [--seed N] [--keep] [KIND...]`: etcd's robustness checker validates clusters
- * under faults. The rounds take the kinds in turn. A control comes first, in which it must find a planted stale read.
- * The seed decides the faults, but the checker draws its own traffic.
+ * `npm run suite -- robustness [--rounds N] [--seed N] [--keep] [KIND...]`: etcd's robustness checker validates
+ * clusters under faults. The rounds take the kinds in turn. A control comes first, in which it must find a planted
+ * stale read. The seed decides the faults, but the checker draws its own traffic.
  *
  * The checker is two unchanged programs of etcd, whose version is pinned in .ci/install. `traffic` sends etcd's or
  * Kubernetes' requests for 5 to 15 s, with watches, compactions and defragmentations. `finally` then validates

@@ -1,6 +1,7 @@
 /**
- * Gives the classes of a program plain fields; the compiler has checked their privacy. V8 reaches a `#field` by a slower way until a function is
- * fully optimized, and learns nothing about a field that is `undefined` before its constructor sets it. Not for libraries, whose users would see the fields.
+ * Gives the classes of a program plain fields; the compiler has checked their privacy. V8 reaches a `#field` by a
+ * slower way until a function is fully optimized, and learns nothing about a field that is `undefined` before its
+ * constructor sets it. Not for libraries, whose users would see the fields. In a stack trace, `#run` reads `run$12`.
  */
 import { type ClassExpression, type Node, type Program, parse, type Statement, type Token, tokTypes } from "acorn";
 

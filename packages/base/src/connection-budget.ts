@@ -6,7 +6,10 @@
 /** The message for a call that was refused before it had any effect. Clients may repeat such a call. */
 export const HOLDS_TOO_MUCH =
   "quorate: this client holds too much memory here: close the watches, streams and connections that it does not need";
-/** The message for a call that was ended while it was stalled. It may have had its effect. */
+/**
+ * The message for a call that was ended while it was stalled. The call may have had its effect. It needs a message of
+ * its own, because released clients take `HOLDS_TOO_MUCH` to mean that a write was not applied.
+ */
 export const RESPONSE_DROPPED =
   "quorate: the response was dropped, because the client did not read it while memory was short";
 

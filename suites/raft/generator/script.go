@@ -1,4 +1,5 @@
-// Draws the commands of one script. "Known difference" marks where a script avoids a row of packages/raft/README.md#differences-from-etcd-ioraft.
+// Draws the commands of one script. "Known difference" marks where a script avoids a case that is listed in
+// packages/raft/README.md#differences-from-etcd-ioraft.
 
 package main
 

@@ -1,7 +1,7 @@
 /**
- * The format of an audit record: one line of JSON (docs/guides/audit.md#records). It is built from a request's `CallRecord`,
- * which holds no value, password or token. This code runs for every put, so for speed it builds the line by
- * concatenation.
+ * The format of an audit record: one line of JSON (docs/guides/audit.md#records). It is built from a request's
+ * `CallRecord`, which holds no value, password or token. This code runs for every put, so for speed it builds the line
+ * by concatenation.
  */
 import { bytesFromLatin1, latin1FromBytes } from "@quorate/base";
 import type { OpOutcome, RevokedKeys } from "@quorate/machine";

@@ -25,7 +25,7 @@ export type OnLimited = (rule: LimitRule, outcome: LimitOutcome, account: CallRe
 
 /**
  * Tokens that were taken from a bucket and may be given back. A read prepays its expected response size, and a login
- * prepays one call in case it fails.
+ * prepays one call in case it fails. If failures were charged afterwards, thousands of guesses could start together.
  */
 type Advance = Due & { readonly calls: number; readonly bytes: number };
 

@@ -1,4 +1,7 @@
-/** The commands of `quorate deploy`. docs/adr/0019-the-chart-and-deploy.md#deploy-writes-plain-files explains their design. */
+/**
+ * The commands of `quorate deploy`. docs/adr/0019-the-chart-and-deploy.md#deploy-writes-plain-files explains their
+ * design.
+ */
 import type { Command } from "../ctl/command.ts";
 import { renew, revoke } from "./node-certificate-commands.ts";
 import { install } from "./node-install-command.ts";

@@ -27,6 +27,7 @@ export type LeaderView = {
 
 /**
  * Returns the peers that can replace a slow leader, best first. Each must be connected to a quorum without that leader.
+ * Otherwise commits would still wait for the slow member.
  */
 export function targetsForSlowness(leader: LeaderView, finding: Finding, candidates: readonly Candidate[]): bigint[] {
   const others = leader.voters.filter((id) => id !== leader.id);
@@ -37,7 +38,7 @@ export function targetsForSlowness(leader: LeaderView, finding: Finding, candida
 
 /**
  * Returns the targets with a higher priority, best first. Each must reach a quorum, and every voter that the current
- * leader reaches.
+ * leader reaches. Otherwise a follower would lose its leader.
  */
 export function targetsForPriority(leader: LeaderView, candidates: readonly Candidate[]): bigint[] {
   const isPreferred = (candidate: Candidate): boolean =>

@@ -30,6 +30,7 @@ export class LagMeter {
     marks.push(Math.max(commitIndex, leader.commitIndex, leader.snapshotIndex));
     while (marks.length > farTicks || (marks.length > 0 && marks[0]! <= appliedIndex)) marks.shift();
     // Nothing is applied until a snapshot is installed, so waiting longer than `nearTicks` for it counts as "far".
+    // A shorter wait does not, because moving every watch takes longer than installing a small snapshot.
     const awaitsSnapshot = leader.snapshotIndex > appliedIndex;
     if (marks.length <= nearTicks) this.lag = "none";
     else this.lag = marks.length === farTicks || awaitsSnapshot ? "far" : "near";

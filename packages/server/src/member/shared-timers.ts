@@ -4,6 +4,8 @@
  *
  * Unlike `TickTimers`, these timers read the clock instead of counting ticks. An overloaded member ticks less often,
  * but its peers still expect stream heartbeats on time.
+ *
+ * Slowing down at rest was rejected: polls would notice failures later, and slower heartbeats caused elections.
  */
 import type { Cancel, Timers } from "@quorate/base";
 
