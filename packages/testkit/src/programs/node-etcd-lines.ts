@@ -18,7 +18,7 @@ export type EtcdRelease = {
 export const ETCD_RELEASES: readonly EtcdRelease[] = [
   releaseOf({ minor: "3.5", version: "3.5.30", claim: "3.5.30" }, "QUORATE_ETCD", etcdBinary()),
   releaseOf({ minor: "3.6", version: "3.6.14", claim: "3.6.14" }, "QUORATE_ETCD_36"),
-  releaseOf({ minor: "3.7", version: "3.7.4", claim: "3.7.1" }, "QUORATE_ETCD_37"),
+  releaseOf({ minor: "3.7", version: "3.7.5", claim: "3.7.1" }, "QUORATE_ETCD_37"),
 ];
 
 function releaseOf(
