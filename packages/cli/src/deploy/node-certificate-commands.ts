@@ -77,7 +77,7 @@ export const revoke: Command = command({
       const plan = folder.plan();
       const chosen = certificatesToRevoke(folder, name, oldKeys);
       const revoked = chosen.filter((one) => certificates.canRevoke(one));
-      await certificates.revoke(chosen);
+      await certificates.revoke(chosen, folder.identities(plan));
       for (const { serialNumber } of chosen.filter((one) => !revoked.includes(one) && !hasExpired(one)))
         out.note(`Warning: another CA has signed ${serialNumber}, which stays valid while members trust that CA.`);
       if (oldKeys)

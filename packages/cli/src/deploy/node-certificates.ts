@@ -11,12 +11,14 @@ import { pathExists } from "@quorate/files";
 import {
   Ca,
   isNamed,
+  isRevoked,
   type KeyPair,
   newCaCertificate,
   newEcPair,
   parseCertificates,
   parseSubjectAltName,
   privateKeyPem,
+  type RevokedSerials,
   renewCaCertificate,
   serialOf,
 } from "@quorate/tls";
@@ -187,12 +189,30 @@ export class Certificates {
     return this.issuedTo(identity.name).filter((one) => !one.publicKey.equals(publicKey));
   }
 
-  async revoke(certificates: readonly X509Certificate[]): Promise<void> {
+  async revoke(certificates: readonly X509Certificate[], owners: readonly Owner[]): Promise<void> {
     const path = join(this.#dir, CRL);
     // Never recreate a missing revocation list, because all revoked certificates would become valid again.
     if (!pathExists(path)) throw new Failure(`${path} is missing: copy it back from a member's folder`);
-    const serials = new Set([...readRevoked(path), ...certificates.map((one) => serialOf(one.serialNumber))]);
+    const revoked = readRevoked(path);
+    const freed = this.#ownerRevokedByOldCa(revoked, owners);
+    if (freed !== undefined)
+      throw new Failure(
+        `a list of the new CA would make a revoked certificate of ${freed.name} valid again\nFirst remove the old CA from ca.crt: docs/guides/security.md#replacing-the-ca`,
+      );
+    const serials = new Set([...revoked, ...certificates.map((one) => serialOf(one.serialNumber))]);
     await write(path, this.ca().revoke([...serials]), PUBLIC);
+  }
+
+  /** While the CA is being replaced, members still trust the old one, and only its own list revokes its certificates. */
+  #ownerRevokedByOldCa(revoked: RevokedSerials, owners: readonly Owner[]): Owner | undefined {
+    const trusted = parseCertificates(requireText(join(this.#dir, "ca.crt")));
+    const needsOldList = (one: X509Certificate): boolean =>
+      isRevoked(revoked, serialOf(one.serialNumber), one.raw) &&
+      !hasExpired(one) &&
+      !this.canRevoke(one) &&
+      trusted.some((ca) => isIssuedBy(one, ca));
+    const removed = namesIn(join(this.#dir, "issued")).map((name) => ({ name, folder: join("machines", name) }));
+    return [...owners, ...removed].find((owner) => this.knownOf(owner).some(needsOldList));
   }
 
   #lastDays(name: string): number {

@@ -340,6 +340,24 @@ describe("cli/process-deploy", { skip }, () => {
     assert.equal(readFileSync(join(root, "etc/quorate/ca.crt"), "utf8"), read("ca.crt") + next);
   });
 
+  it("never makes a revoked certificate valid again while the CA is being replaced", async () => {
+    for (const hasRevoked of [true, false]) {
+      const { ok, refuses, read, path } = released();
+      if (hasRevoked) await ok("revoke m2");
+      const next = newCaCertificate("next", read("root.key"), Date.now() + 100 * DAY_MS);
+      appendFileSync(path("ca.crt"), next);
+      cpSync(path("root.key"), path("ca.key"));
+      await ok("renew");
+      if (hasRevoked) {
+        const list = read("revoked.crl");
+        await refuses(/revoked certificate of m2 valid again.*remove the old CA/s, "revoke m3");
+        assert.equal(read("revoked.crl"), list);
+        writeFileSync(path("ca.crt"), next);
+      }
+      await ok("revoke m3");
+    }
+  });
+
   it("checks the CA's dates, but accepts a bundle, an intermediate and a small clock skew", async () => {
     const { ok, refuses, shell, caValid, install, m1 } = released();
     shell(`openssl req -x509 -key root.key -subj /CN=middle -CA ca.crt -CAkey ca.key -out middle.crt
