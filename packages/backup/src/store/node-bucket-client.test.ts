@@ -73,7 +73,8 @@ describe("backup/node-bucket-client", () => {
 
   it("sends requests to HTTP_PROXY, even for loopback, unless NO_PROXY has the host", async (t) => {
     const [s3, proxy] = [await serve(t), await serve(t)];
-    env["HTTP_PROXY"] = proxy.url;
+    // A URL's scheme may be in upper case.
+    env["HTTP_PROXY"] = proxy.url.toUpperCase();
     const store = await open(t, s3.url);
     for (const name of ["a", "b"]) await store.write(name, Buffer.from("text"));
     const targets = proxy.requests.map(({ url }) => url?.split("?")[0]);

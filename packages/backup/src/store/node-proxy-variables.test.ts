@@ -11,7 +11,7 @@ describe("backup/node-proxy-variables", () => {
     it(`exempts ${hostname} only by a matching NO_PROXY`, () => {
       const choose = (NO_PROXY: string) => proxyFor({ protocol: "https:", hostname }, { HTTPS_PROXY: "p:1", NO_PROXY });
       for (const entry of exempting) assert.equal(choose(entry), undefined, entry);
-      for (const entry of others) assert.equal(choose(entry), "http://p:1", entry);
+      for (const entry of others) assert.equal(choose(entry), "http://p:1/", entry);
     });
   }
 

@@ -17,7 +17,8 @@ export function proxyFor({ protocol, hostname, port }: Target, env: Environment)
   if (entries.some((entry) => exempts(entry, bareHost(hostname), port ?? defaultPort))) return undefined;
   const url = given.includes("://") ? given : `http://${given}`;
   if (!/^https?:/i.test(url) || !URL.canParse(url)) throw new Error(`${name} must be an http:// or https:// URL`);
-  return url;
+  // Node ignores a proxy whose scheme is not in lower case, and connects directly.
+  return new URL(url).href;
 }
 
 function exempts(entry: string, host: string, port: number): boolean {
