@@ -72,6 +72,7 @@ export const BACKEND_MUTANTS: readonly Mutant[] = [
       member: { ...MANY_SNAPSHOTS, tickMs: 100, backendBatchMs: 1 },
       workload: { profile: "uniform", rate: 30, watchers: 0 },
     },
+    firstSeed: 110,
   },
   {
     name: "received-leases-unverified",

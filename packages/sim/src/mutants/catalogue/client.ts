@@ -299,7 +299,7 @@ export const CLIENT_MUTANTS: readonly Mutant[] = [
     find: "this.#nextMark++",
     replace: "0",
     hint: { ...recipe("worker"), durationMs: 40_000, workload: { ...recipe("worker").workload, clients: 2 } },
-    firstSeed: 108,
+    firstSeed: 76,
   },
   {
     name: "client-worker-lends-shown-lease",

@@ -138,6 +138,6 @@ export const DISK_MUTANTS: readonly Mutant[] = [
     find: "return sum === record.crc ? undefined :",
     replace: "return sum >= 0 ? undefined :",
     hint: { favour: ["damage"] },
-    firstSeed: 91,
+    firstSeed: 27,
   },
 ];
