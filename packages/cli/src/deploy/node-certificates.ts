@@ -203,7 +203,7 @@ export class Certificates {
     await write(path, this.ca().revoke([...serials]), PUBLIC);
   }
 
-  /** While the CA is being replaced, members still trust the old one, and only its own list revokes its certificates. */
+  /** While the CA is being replaced, members still trust the old one. Only its own list revokes its certificates. */
   #ownerRevokedByOldCa(revoked: RevokedSerials, owners: readonly Owner[]): Owner | undefined {
     const trusted = parseCertificates(requireText(join(this.#dir, "ca.crt")));
     const needsOldList = (one: X509Certificate): boolean =>
