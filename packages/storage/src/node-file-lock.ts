@@ -7,6 +7,7 @@
  */
 import { spawnSync } from "node:child_process";
 import { createRequire } from "node:module";
+import { constants } from "node:os";
 import { join } from "node:path";
 
 /** Locks a file that is open for writing. False if it is locked already; undefined if this method is unavailable. */
@@ -52,7 +53,11 @@ function loadAddon(): Addon | undefined {
   const path = `../prebuilds/${process.platform}-${process.arch}/fs-native-extensions.node`;
   try {
     // The package exports its manifest, but not its addons.
-    return require(join(require.resolve("fs-native-extensions/package"), path)) as Addon;
+    const file = join(require.resolve("fs-native-extensions/package"), path);
+    const loaded = { exports: {} };
+    // The addon is built for glibc. With lazy binding, musl would load it and crash at a missing function.
+    process.dlopen(loaded, file, constants.dlopen.RTLD_NOW);
+    return loaded.exports as Addon;
   } catch {
     return undefined;
   }
