@@ -74,7 +74,8 @@ jobs:
       # npm accepts provenance only if the package names the repository that built it.
       - run: npm pkg set repository.type=git "repository.url=git+$GITHUB_SERVER_URL/$GITHUB_REPOSITORY.git"
       - run: npm pack
-      - run: node_modules/.bin/publint --strict ./*.tgz
+      # The suite `install` checks the warnings, one of which is expected.
+      - run: node_modules/.bin/publint ./*.tgz
       - uses: actions/upload-artifact@v7
         with:
           name: package

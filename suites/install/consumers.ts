@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { initialCluster, LabMember, newPlace } from "@quorate/harness";
 import { createCertificateAuthority, environment, freePort, npm, ownToolchain, type Toolchain } from "@quorate/testkit";
 import { buildSync, transformSync } from "esbuild";
-import { ROOT } from "../common/root.ts";
+import { publint } from "publint";
 import { TOURED } from "./client-tour.ts";
 import { embedMember } from "./trial.ts";
 
@@ -54,11 +54,24 @@ export async function tryConsumers(tarball: string, folder: string, tell: Tell):
   const bin = (name: string): string => join(user, "node_modules/.bin", name);
   await tryRuntimes(user, tell);
   await tell("require", () => requireLibraries(toolchain, user));
-  await tell("are the types wrong?", () => void run(bin("attw"), [tarball], user));
-  await tell("publint", () => void run(join(ROOT, "node_modules/.bin/publint"), ["--strict", tarball], user));
+  await tell("are the types wrong?", () => {
+    run(bin("attw"), [tarball, "--entrypoints", "./client"], user);
+    // The other libraries are ES modules that `require` loads, and have CommonJS declarations so that TypeScript allows
+    // that. The checker predates it. The steps "require" and "TypeScript 5" try both halves instead.
+    run(bin("attw"), [tarball, "--ignore-rules", "cjs-resolves-to-esm", "false-cjs"], user);
+  });
+  await tell("publint", async () => {
+    const pack = { tarball: new Uint8Array(readFileSync(tarball)).buffer };
+    const { messages } = await publint({ pack, level: "warning" });
+    const found = messages.map(({ code, path }) => `${code} ${path.join(" ")}`);
+    // These are the same declarations.
+    expect(found.join("\n"), /^EXPORTS_TYPES_INVALID_FORMAT exports \. require types$/);
+  });
   await tell("TypeScript 5", () => compileAsEachProject(bin("tsc"), user));
   await tell("pnpm: a member in a program", () => {
     const project = newProject(folder, "pnpm");
+    const declined = ["koffi", "lmdb", "msgpackr-extract"].map((name) => `  ${name}: false\n`);
+    writeFileSync(join(project, "pnpm-workspace.yaml"), `allowBuilds:\n${declined.join("")}`);
     run(bin("pnpm"), ["add", "--store-dir", join(folder, "store"), tarball], project);
     expect(embedMember(toolchain, project), /"health":"true"/);
   });
