@@ -72,7 +72,7 @@ describe("suites/install/node-install", () => {
     assert.deepEqual(others, []);
     assert.deepEqual(
       paths.filter((path) => /test/.test(path)),
-      ["examples/cluster.test.mjs"],
+      ["docs/internals/testing.md", "examples/cluster.test.mjs"],
     );
   });
 
