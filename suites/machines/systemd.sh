@@ -145,8 +145,9 @@ replacement_on_the_same_machine() {
   local id
   await is_healthy
   id=$(id_of m3)
-  page guides/members
-  block_on 3 "Under systemd, on the same machine"
+  page guides/recover
+  root_block_on 3 "A member is down" 1
+  root_block_on 3 "A member is down" 3
   await is_healthy
   test "$(id_of m3)" != "$id"
 }
