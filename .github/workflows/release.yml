@@ -74,8 +74,10 @@ jobs:
       # npm accepts provenance only if the package names the repository that built it.
       - run: npm pkg set repository.type=git "repository.url=git+$GITHUB_SERVER_URL/$GITHUB_REPOSITORY.git"
       - run: npm pack
-      # The suite `install` checks the warnings, one of which is expected.
-      - run: node_modules/.bin/publint ./*.tgz
+      # Any finding fails, except the one for the CommonJS declarations with which `require` loads an ES module.
+      - run: |
+          NO_COLOR=1 node_modules/.bin/publint --level warning ./*.tgz | tee "$RUNNER_TEMP/publint"
+          test "$(grep -oP '^\d+\. \K\S+ \S+ \S+ \S+' "$RUNNER_TEMP/publint")" = 'pkg.exports["."].require.types types is interpreted'
       - uses: actions/upload-artifact@v7
         with:
           name: package
