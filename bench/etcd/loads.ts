@@ -135,7 +135,7 @@ export async function scan(
 export async function watch(job: Target & { watchersEach: number; puts: number }): Promise<Rate> {
   const { port, connections, watchersEach, puts } = job;
   const streams = Array.from({ length: connections }, () => new WatchStream(port));
-  for (const stream of streams) for (let i = 0; i < watchersEach; i++) stream.send(watchAll(false));
+  for (const stream of streams) for (let i = 0; i < watchersEach; i++) stream.send(watchAll());
   for (const stream of streams) await stream.until("created", watchersEach);
   const startedAt = performance.now();
   const { refused } = await put({ port, connections: 1, streams: WATCH_PUTS, count: puts, keys: puts });

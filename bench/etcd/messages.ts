@@ -43,8 +43,8 @@ export function pageOf(key: Uint8Array, limit: number): Uint8Array {
   return encodeRangeRequest(newRangeRequest({ ...ALL_KEYS, key, limit }));
 }
 
-export function watchAll(prevKv: boolean): Uint8Array {
-  const value = newWatchCreateRequest({ ...ALL_KEYS, prevKv });
+export function watchAll(options: { prevKv?: boolean; startRevision?: number } = {}): Uint8Array {
+  const value = newWatchCreateRequest({ ...ALL_KEYS, ...options });
   return encodeWatchRequest({ requestUnion: { kind: "createRequest", value } });
 }
 

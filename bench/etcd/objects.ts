@@ -95,7 +95,8 @@ export class Objects {
     this.#watchedFrom = this.#modRevisions.reduce((a, b) => Math.max(a, b));
     for (let i = 0; i < watchers; i++) {
       const stream = new WatchStream(port, checkUpdates(this.#watchedFrom));
-      stream.send(watchAll(true));
+      // The watched member may not yet have applied the writes that other members have acknowledged.
+      stream.send(watchAll({ prevKv: true, startRevision: this.#watchedFrom + 1 }));
       await stream.until("created", 1);
       this.#watchers.push(stream);
     }
