@@ -94,7 +94,7 @@ export function* findSource(search: Search): Task<Found> {
   return { kind: "none", why: `no majority confirms any member's data (${states.join(", ")})`, isFinal: false };
 }
 
-function noSource({ label }: Search, replies: readonly StateReply[]): Found {
+function noSource({ label, seeds }: Search, replies: readonly StateReply[]): Found {
   if (replies.every((reply) => reply === "unsupported"))
     return { kind: "none", why: "the other members run etcd or an earlier release", isFinal: true };
   const foreign = replies.flatMap((reply) =>
@@ -102,7 +102,8 @@ function noSource({ label }: Search, replies: readonly StateReply[]): Found {
       ? `member ${idToHex(reply.id)} holds ${describeHistory(reply.history)}`
       : [],
   );
-  if (foreign.length === 0) return { kind: "none", why: "no healthy member responds", isFinal: false };
+  if (foreign.length === 0)
+    return { kind: "none", why: `no healthy member responds at ${seeds.flat().join(", ")}`, isFinal: false };
   const why = `this directory holds ${describeHistory(label.history)}, but ${foreign.join(", and ")}`;
   return { kind: "none", why: `${why}; keep the directory: it may be the only copy of its data`, isFinal: false };
 }

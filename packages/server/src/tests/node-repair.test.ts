@@ -186,6 +186,19 @@ describe("server/repair", () => {
     await assertHealthy();
   });
 
+  it("names the addresses that it asks in vain, which may be those of replaced members", async () => {
+    const [damaged, ...others] = cluster.members;
+    await stop(...cluster.members);
+    damageRow(damaged);
+    await assert.rejects(cluster.boot(damaged, IMPATIENT), ({ message }) => {
+      const [, urls] = /the automatic repair failed: no healthy member responds at (.*)/.exec(message) ?? [];
+      assert.deepEqual(urls?.split(", ").sort(), others.map(({ peerUrl }) => peerUrl).sort());
+      return true;
+    });
+    await Promise.all(cluster.members.map((member) => cluster.boot(member)));
+    await assertHealthy();
+  });
+
   it("resumes a repair that was interrupted, backs off, and points at the disk", async () => {
     const [member] = await cluster.followers();
     await stop(member);

@@ -14,7 +14,7 @@ import {
   withFinished,
   withPending,
 } from "@quorate/control";
-import type { ClusterMember } from "@quorate/machine";
+import { type ClusterMember, Cluster as Membership } from "@quorate/machine";
 import { AlarmType, type Message } from "@quorate/proto";
 import { peerGetOf } from "../member/peer-request.ts";
 import { RepairProcess } from "../member/repair-process.ts";
@@ -264,9 +264,11 @@ export class Repairs {
       ids.every((to) => to === member.id || canRequest(this.#cluster, member.id, to)) &&
       (waiting.includes(member) || (member.running?.clock.isPaused === false && !hasOtherHash(member)));
     if (leader === undefined || waiting.includes(leader) || leader.version === OLD_VERSION || isChanging) return false;
+    const serving = listedBy(leader).filter(({ id }) => ids.includes(id) && !waiting.some((one) => one.id === id));
     return (
       leader.running?.host.machine.parts.alarms.has(AlarmType.CORRUPT) === false &&
       waiting.every((member) => ids.includes(member.id) && this.mayRepair(member) && !mustKeepData(member, leader)) &&
+      waiting.every((member) => knowsAddress(member, serving)) &&
       ids.every((id) => isSound(roster.byId(id)))
     );
   }
@@ -278,6 +280,12 @@ export class Repairs {
  */
 function mustKeepData(member: SimMember, { history }: SimMember): boolean {
   return member.history.kind === "unmarked" && history.kind === "known" && history.origin !== "upgrade";
+}
+
+/** A member cannot find the cluster if all the others have moved to new addresses since it last ran. */
+function knowsAddress({ backend }: SimMember, others: readonly ClusterMember[]): boolean {
+  const known = new Membership(backend, 0).list().flatMap(({ peerUrls }) => peerUrls);
+  return others.some(({ peerUrls }) => peerUrls.some((url) => known.includes(url)));
 }
 
 function listedBy({ running }: SimMember): readonly ClusterMember[] {
