@@ -24,6 +24,7 @@ import {
   type DurableStorage,
   dataDir,
   importSnapshot,
+  REMEDY,
   startStorageThread,
   withCallbacks,
 } from "@quorate/storage";
@@ -85,7 +86,8 @@ class RepairRun {
       return false;
     }
     const history = await readHistoryRecord(this.#dir, logger);
-    const pending = await journal.begin(request);
+    // The error's advice applies only if the repair fails.
+    const pending = await journal.begin({ ...request, reason: request.reason.replace(`; ${REMEDY}`, "") });
     logger.error("repairing the backend from a healthy member", { cause: pending.cause, reason: pending.reason });
     const end = await this.#repair(storage, { id, clusterId, history }, pending);
     if (end?.kind === "failed") throw await this.#giveUp(pending, end.why);
@@ -128,8 +130,10 @@ class RepairRun {
   async #giveUp({ cause, reason }: PendingRepair, why: string): Promise<StartError> {
     if (cause === "damage") await this.#process.journal.cancel();
     const advice =
-      cause === "damage" ? "" : "; the next start tries again, and --auto-repair=false uses the data as it is";
-    return new StartError("BadData", `${reason}; the automatic repair failed: ${why}${advice}`);
+      cause === "damage"
+        ? `if other members are down, start them and then this one; otherwise ${REMEDY}`
+        : "the next start tries again, and --auto-repair=false uses the data as it is";
+    return new StartError("BadData", `${reason}; the automatic repair failed: ${why}; ${advice}`);
   }
 
   /** Replaces the backend with a snapshot from a healthy member. Resolves to undefined if `signal` aborts first. */

@@ -186,16 +186,18 @@ describe("server/repair", () => {
     await assertHealthy();
   });
 
-  it("names the addresses that it asks in vain, which may be those of replaced members", async () => {
+  it("names the addresses that it asks in vain, and advises a replacement only as the last resort", async () => {
     const [damaged, ...others] = cluster.members;
     await stop(...cluster.members);
     damageRow(damaged);
     await assert.rejects(cluster.boot(damaged, IMPATIENT), ({ message }) => {
-      const [, urls] = /the automatic repair failed: no healthy member responds at (.*)/.exec(message) ?? [];
+      const [, urls] = /the automatic repair failed: no healthy member responds at (.*?); /.exec(message) ?? [];
       assert.deepEqual(urls?.split(", ").sort(), others.map(({ peerUrl }) => peerUrl).sort());
+      assert.match(message, /is damaged: [^;]*; the automatic .*; if other members are down, start them .* --replace/);
       return true;
     });
     await Promise.all(cluster.members.map((member) => cluster.boot(member)));
+    assert.doesNotMatch(damaged.log, /"repairing the backend.*--replace/);
     await assertHealthy();
   });
 
