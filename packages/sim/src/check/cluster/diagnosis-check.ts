@@ -27,7 +27,11 @@ const OF_ONE: ReadonlySet<Problem["code"]> = new Set([
 const OF_LOAD: ReadonlySet<Problem["code"]> = new Set(["NoSpace", "NearQuota", "NoRetention", "Memory"]);
 
 /** For each kind of request, how long the diagnosis has been silent on a member since one last succeeded there. */
-type Silence = Record<(typeof REQUESTS)[number], number> & { readonly process: SimMember["running"] };
+type Silence = Record<(typeof REQUESTS)[number], number> & {
+  readonly process: SimMember["running"];
+  /** How many proposals the process had answered at the last poll. */
+  answered: number;
+};
 
 export class DiagnosisCheck {
   readonly #cluster: Cluster;
@@ -110,8 +114,13 @@ export class DiagnosisCheck {
     const { running: process, slowness } = this.#cluster.roster.byId(listed.id) ?? {};
     const known = this.#silences.get(listed.id);
     // A new process knows nothing of the requests that have failed so far, even if no poll has seen its member down.
-    const silence = known !== undefined && known.process === process ? known : { read: 0, write: 0, process };
+    const isKnown = known !== undefined && known.process === process;
+    const silence = isKnown ? known : { read: 0, write: 0, process, answered: 0 };
     this.#silences.set(listed.id, silence);
+    // Faults that follow one another may lose every probe, although a client's write succeeds between them.
+    const answered = process?.host.member.appliedProposals ?? 0;
+    if (answered > silence.answered) silence.write = 0;
+    silence.answered = answered;
     const isNamed = problems.some((problem) => OF_ALL.has(problem.code) || isAbout(problem, listed));
     // A member times its stalls in ticks, so that a pause is no stall. A starved member therefore needs longer.
     const passedMs = Math.round(POLL_MS * (slowness?.tickShare(this.#plan.options.member.tickMs) ?? 1));
