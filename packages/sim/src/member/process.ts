@@ -31,6 +31,7 @@ import { SimBackend } from "./sim-backend.ts";
 export interface World {
   send(from: bigint, messages: readonly Message[]): void;
   sendSnapshot(from: bigint, message: Message, image: SimBackend, transfer: Transfer): void;
+  abortSnapshots(from: bigint, to: bigint): void;
   /** Whether packets currently reach a peer. */
   isConnected(from: bigint, to: bigint): boolean;
   /** The versions of all members that `host` knows; undefined for those that do not respond. */
@@ -188,6 +189,7 @@ class SimPeers implements Peers<SimBackend> {
     this.#world.sendSnapshot(this.#id, message, image, {
       bytes: image.liveBytes,
       onSegment: () => guard?.(++segments),
+      onStall: () => guard?.(segments),
     });
   }
 
@@ -195,7 +197,9 @@ class SimPeers implements Peers<SimBackend> {
 
   updatePeer(): void {}
 
-  removePeer(): void {}
+  removePeer(id: bigint): void {
+    this.#world.abortSnapshots(this.#id, id);
+  }
 
   removeAllPeers(): void {}
 

@@ -396,6 +396,7 @@ export class Cluster implements ClusterOps {
         this.replicaCheck.sendingSnapshot(member, message);
         this.network.sendSnapshot(from, message, image, transfer);
       },
+      abortSnapshots: (from, to) => this.network.abortSnapshots(from, to),
       isConnected: (from, to) => this.#isConnected(from, to),
       versions: (host) => this.#versions(host),
       imageOf: (index) => member.imageOf(index),

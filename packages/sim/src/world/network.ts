@@ -73,6 +73,11 @@ export class SimNetwork<Image> {
     snapshots.send(this.#wire.sent(ends, message), message, image, transfer);
   }
 
+  /** The transport does this when it removes a peer. */
+  abortSnapshots(from: bigint, to: bigint): void {
+    this.#directions.get(from)?.get(to)?.snapshots.reset("its peer was removed");
+  }
+
   /**
    * Call it once when a process exits for any reason, before the member's next one starts. Its connections close, its
    * messages in flight may still arrive, and no report reaches the next process.

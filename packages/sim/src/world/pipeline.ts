@@ -35,6 +35,8 @@ export type Transfer = {
   readonly bytes: number;
   /** Called after each segment. Returns the reason for which the sender aborts the transfer, if any. */
   readonly onSegment: () => string | undefined;
+  /** The same, but called from time to time while no segment leaves. */
+  readonly onStall: () => string | undefined;
 };
 
 type Post<Image> = {
@@ -128,17 +130,19 @@ export class Pipeline<Image> {
     const droppedMs = timeline.nowMs + (hasBegun ? STALLED_READ_TIMEOUTS * readTimeoutMs : 0);
     post.isSettled = true;
     this.#wire.lost(this.#ends, post.envelope, "forgotten");
+    const giveUp = (): void => {
+      this.#wire.noticesForgotten(0);
+      this.#fail(post, 0);
+    };
     this.#lostRequests.watch({
       progress: () => 0,
       isSending: () => true,
       inquire: (done) => {
-        if (path.isOpen && back.isOpen && host.isUp(to)) done(timeline.nowMs < droppedMs ? "open" : "gone");
+        if (this.#active.has(post) && post.transfer?.onStall() !== undefined) giveUp();
+        else if (path.isOpen && back.isOpen && host.isUp(to)) done(timeline.nowMs < droppedMs ? "open" : "gone");
         else done("unreachable");
       },
-      giveUp: () => {
-        this.#wire.noticesForgotten(0);
-        this.#fail(post, 0);
-      },
+      giveUp,
     });
   }
 
