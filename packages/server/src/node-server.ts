@@ -27,7 +27,7 @@ import { Metrics } from "./observe/metrics/metrics.ts";
 import { backendObserver, logObserver } from "./observe/metrics/observers.ts";
 import { Tracing } from "./observe/spans/node-tracing.ts";
 import { PeerClient } from "./peers/node-peer-client.ts";
-import { RepairNeeded } from "./repair/repair-needed.ts";
+import { logFieldsOf, RepairNeeded } from "./repair/repair-needed.ts";
 import type { RunningServer, ServerEnd } from "./running-server.ts";
 import { announceStart } from "./start/node-announce.ts";
 import { finishOwnJoin } from "./start/node-joining.ts";
@@ -264,7 +264,7 @@ class QuorateServer implements RunningServer {
 
   #endForRepair(request: RepairRequest, cause: unknown): void {
     const { logger, process } = this.#context;
-    logger.error("stopping for a repair", request);
+    logger.error("stopping for a repair", logFieldsOf(request));
     process.journal.begin(request).catch((error: unknown) => {
       logger.warn("cannot record the repair yet", { error: messageOf(error) });
     });

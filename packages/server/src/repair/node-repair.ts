@@ -24,7 +24,6 @@ import {
   type DurableStorage,
   dataDir,
   importSnapshot,
-  REMEDY,
   startStorageThread,
   withCallbacks,
 } from "@quorate/storage";
@@ -41,6 +40,7 @@ import { dataDirOf, peerTlsOf } from "../member/node-options.ts";
 import { renderRepairingMetrics } from "../observe/metrics/render.ts";
 import { PeerClient } from "../peers/node-peer-client.ts";
 import { SnapshotReceiver } from "./node-snapshot-receiver.ts";
+import { logFieldsOf, splitRemedy } from "./repair-needed.ts";
 
 /**
  * Repairs the member. Resolves to true when the repair is done or `signal` aborts. Resolves to false if the cluster has
@@ -86,9 +86,8 @@ class RepairRun {
       return false;
     }
     const history = await readHistoryRecord(this.#dir, logger);
-    // The error's advice applies only if the repair fails.
-    const pending = await journal.begin({ ...request, reason: request.reason.replace(`; ${REMEDY}`, "") });
-    logger.error("repairing the backend from a healthy member", { cause: pending.cause, reason: pending.reason });
+    const pending = await journal.begin(request);
+    logger.error("repairing the backend from a healthy member", logFieldsOf(pending));
     const end = await this.#repair(storage, { id, clusterId, history }, pending);
     if (end?.kind === "failed") throw await this.#giveUp(pending, end.why);
     if (end === undefined) return true;
@@ -129,11 +128,12 @@ class RepairRun {
    */
   async #giveUp({ cause, reason }: PendingRepair, why: string): Promise<StartError> {
     if (cause === "damage") await this.#process.journal.cancel();
+    const { finding, remedy } = splitRemedy(reason);
     const advice =
       cause === "damage"
-        ? `if other members are down, start them and then this one; otherwise ${REMEDY}`
+        ? `if other members are down, start them and then this one; otherwise ${remedy}`
         : "the next start tries again, and --auto-repair=false uses the data as it is";
-    return new StartError("BadData", `${reason}; the automatic repair failed: ${why}; ${advice}`);
+    return new StartError("BadData", `${finding}; the automatic repair failed: ${why}; ${advice}`);
   }
 
   /** Replaces the backend with a snapshot from a healthy member. Resolves to undefined if `signal` aborts first. */

@@ -1,5 +1,5 @@
 /** Decides whether an error leads to a repair of the member or to its exit. */
-import { messageOf, StartError } from "@quorate/base";
+import { messageOf, REPLACE_MEMBER, StartError } from "@quorate/base";
 import type { RepairRequest } from "@quorate/control";
 import { isDamage } from "@quorate/member";
 import { type DataDir, StorageError } from "@quorate/storage";
@@ -19,4 +19,16 @@ export function repairRequestOf(error: unknown, dir: DataDir): RepairRequest | u
   // A damaged WAL cannot be repaired, because it holds the member's votes, which no peer can restore.
   if (error instanceof StorageError && error.detail.path.startsWith(dir.wal)) return undefined;
   return isDamage(error) ? { cause: "damage", reason: messageOf(error) } : undefined;
+}
+
+/** Splits the reason for a repair before the clause that advises a replacement, which is also the default remedy. */
+export function splitRemedy(reason: string): { readonly finding: string; readonly remedy: string } {
+  const end = reason.lastIndexOf("; ", reason.indexOf(REPLACE_MEMBER));
+  if (end < 0) return { finding: reason, remedy: REPLACE_MEMBER };
+  return { finding: reason.slice(0, end), remedy: reason.slice(end + 2) };
+}
+
+/** Leaves out the advice to replace the member, because that applies only if the repair fails. */
+export function logFieldsOf({ cause, reason }: RepairRequest): RepairRequest {
+  return { cause, reason: splitRemedy(reason).finding };
 }

@@ -197,7 +197,7 @@ describe("server/repair", () => {
       return true;
     });
     await Promise.all(cluster.members.map((member) => cluster.boot(member)));
-    assert.doesNotMatch(damaged.log, /"repairing the backend.*--replace/);
+    assert.doesNotMatch(damaged.log, /"(stopping for a repair|repairing the backend).*--replace/);
     await assertHealthy();
   });
 
