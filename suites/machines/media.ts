@@ -30,7 +30,9 @@ export async function makeMedia(part: Part): Promise<string> {
 }
 
 async function addArchives(media: string): Promise<void> {
-  for (const checkout of [ROOT, installed("quorate-bb4a519", "releases")]) await packArchive(checkout, media);
+  await packArchive(media);
+  // The tools of 0.7.0 run only in their compiled form.
+  await packArchive(media, installed("quorate-bb4a519/tools/dist/archive-main.js", "releases"));
 }
 
 /** Docker builds the images itself, from the second stage on. */
@@ -62,7 +64,7 @@ async function addNodeFiles(media: string): Promise<void> {
 
 async function prepareBuild(): Promise<{ buildah: Buildah; context: string; version: string }> {
   const folder = tempFolder();
-  const file = await packArchive(ROOT, folder);
+  const file = await packArchive(folder);
   await run("tar", ["-xzf", file, "-C", folder]);
   const archive = join(folder, basename(file, ".tar.gz"));
   const buildah = newBuildah();
@@ -71,9 +73,9 @@ async function prepareBuild(): Promise<{ buildah: Buildah; context: string; vers
 }
 
 /** Returns the archive's path. */
-function packArchive(checkout: string, out: string): Promise<string> {
+function packArchive(out: string, tool: string = join(ROOT, "tools/archive-main.ts")): Promise<string> {
   const node = installed("node-26/bin/node", "node");
-  return run(process.execPath, [join(checkout, "tools/archive-main.ts"), "--out", out, "--node", node]);
+  return run(process.execPath, [tool, "--out", out, "--node", node]);
 }
 
 /** A developer's own settings for Compose would send the backup to a real bucket. */
