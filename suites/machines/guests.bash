@@ -52,7 +52,8 @@ power_on() {
   if [[ ! -e /proc/sys/net/ipv4/conf/tap$n ]]; then ip tuntap add "tap$n" mode tap; ip link set "tap$n" master lan up; fi
   test -e "$n.qcow2" || qemu-img create -q -f qcow2 -F raw -b "$GUEST/disk.img" "$n.qcow2"
   test -e "$n.monitor.in" || mkfifo "$n.monitor".{in,out}
-  qemu-system-x86_64 -accel "$ACCELERATOR" -cpu Westmere -m "${MEMORY_MB:-1536}" -nodefaults -display none \
+  # Under QEMU 7.2, a guest's kernel has panicked with corrupted flags after CMPXCHG16B, so the processor lacks it.
+  qemu-system-x86_64 -accel "$ACCELERATOR" -cpu Westmere,-cx16 -m "${MEMORY_MB:-1536}" -nodefaults -display none \
     -kernel "$GUEST/vmlinuz" -initrd "$GUEST/initrd.img" -serial "file:$n.console" -monitor "pipe:$n.monitor" \
     -append "root=/dev/vda rw quiet console=ttyS0 mitigations=off no_timer_check $(clock_flags) net.ifnames=0 systemd.hostname=guest$n ip=$address::10.0.0.254:255.255.255.0::eth0:off" \
     -drive "file=$n.qcow2,if=virtio" -drive file=media.img,if=virtio,format=raw,readonly=on -device virtio-rng-pci \
