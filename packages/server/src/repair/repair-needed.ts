@@ -1,4 +1,4 @@
-/** Decides whether an error leads to a repair of the member or to its exit. */
+/** Decides whether an error leads to a repair or to an exit, and separates its finding from its advice. */
 import { messageOf, REPLACE_MEMBER, StartError } from "@quorate/base";
 import type { RepairRequest } from "@quorate/control";
 import { isDamage } from "@quorate/member";
