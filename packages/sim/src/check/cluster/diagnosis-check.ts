@@ -1,6 +1,7 @@
 /**
  * Rule C38: the diagnosis tells the truth. The check learns the truth by sending a read and a proposal through each
- * member, and compares it with what the real `diagnose` makes of the members' real reports.
+ * member, and by counting the proposals that each has answered. It compares that with what the real `diagnose` makes of
+ * the members' real reports.
  */
 import { idToHex } from "@quorate/base";
 import { reportState, stallLimitMs } from "@quorate/control";
