@@ -191,7 +191,8 @@ export class Transaction {
     if (this.#begun === undefined) return false;
     const { rpc } = this.#scope;
     const { signal, deadline } = this.#limits;
-    await promiseOf(operationOf(refreshHistory(rpc, deadline.leftMs(), this.#begun.atMs)), signal);
+    const check = { timeoutMs: deadline.leftMs(), sinceMs: this.#begun.atMs };
+    await promiseOf(operationOf(refreshHistory(rpc, check)), signal);
     return rpc.history.doubts !== this.#begun.doubts;
   }
 

@@ -33,10 +33,10 @@ function* readInParts(
   const rows: (KeyValue | undefined)[] = [];
   const { history, host } = rpc;
   let begun: { readonly revision: number; readonly doubts: number; readonly atMs: number } | undefined;
+  let { serializable } = first;
   for (let size = MAX_KEYS; rows.length < keys.length;) {
     const part = keys.slice(rows.length, rows.length + size);
-    // Later requests are linearizable, because a lagging member may not have the first response's revision yet.
-    const at = begun === undefined ? first : { revision: begun.revision };
+    const at = { revision: (begun ?? first).revision, serializable };
     const result = yield* attempt(
       rpc.call(KVService.txn, together(part.map((key) => rangeOp({ key, ...at }))), { timeoutMs }),
     );
@@ -49,10 +49,12 @@ function* readInParts(
       };
       rows.push(...part.map((_, i) => firstKey(result.value, i)));
     } else if (error.code === "InvalidArgument" && part.length > 1) size = part.length >> 1;
+    // A lagging member may not have the first response's revision yet.
+    else if (error.code === "FutureRevision" && begun !== undefined && serializable) serializable = false;
     else if (first.revision === 0 && (error.code === "Compacted" || error.code === "FutureRevision")) return undefined;
     else throw error;
   }
   if (begun === undefined) return rows;
-  yield* refreshHistory(rpc, timeoutMs, begun.atMs);
+  yield* refreshHistory(rpc, { timeoutMs, sinceMs: begun.atMs, serializable });
   return history.doubts === begun.doubts ? rows : undefined;
 }

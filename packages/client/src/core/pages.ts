@@ -87,9 +87,7 @@ export class Pages {
     this.#revision ||= header?.revision ?? 0;
     const last = kvs.at(-1);
     if (isLast || !more || last === undefined) this.#rest = undefined;
-    // Later pages are read linearizably, because a serializable read may go to a member that lacks the revision.
-    else
-      this.#rest = { ...rest, key: after(last.key), limit: rest.limit && rest.limit - kvs.length, serializable: false };
+    else this.#rest = { ...rest, key: after(last.key), limit: rest.limit && rest.limit - kvs.length };
     this.#pageKeys = this.#options.pageSize ?? nextPageKeys(kvs, (host.now() - sentMs) / timeoutMs);
     return kvs;
   }
@@ -101,7 +99,7 @@ export class Pages {
     for (;;) {
       const response = yield* perform(rpc.call(KVService.range, request, { timeoutMs, isPartOfWrite }));
       const history = rpc.history.current;
-      if (response.more) yield* refreshHistory(rpc, timeoutMs);
+      if (response.more) yield* refreshHistory(rpc, { timeoutMs, serializable: request.serializable });
       if (history !== rpc.history.current) continue;
       this.#history = history;
       return response;
@@ -113,9 +111,13 @@ export class Pages {
     const { timeoutMs, isPartOfWrite } = this.#options;
     const result = yield* attempt(rpc.call(KVService.range, request, { timeoutMs, isPartOfWrite }));
     const { error } = result;
-    // The read is linearizable, so a missing revision means a restore and not just a lagging member.
-    if (error?.code === "FutureRevision") throw clusterChanged(`it no longer has revision ${request.revision}`);
-    if (error === undefined || error.code === "Compacted") yield* refreshHistory(rpc, timeoutMs);
+    const { serializable } = request;
+    if (error?.code === "FutureRevision") {
+      // Only a linearizable read shows that the revision is missing because of a restore, and not of a lagging member.
+      if (serializable) return yield* this.#later({ ...request, serializable: false });
+      throw clusterChanged(`it no longer has revision ${request.revision}`);
+    }
+    if (error === undefined || error.code === "Compacted") yield* refreshHistory(rpc, { timeoutMs, serializable });
     if (this.#history !== rpc.history.current) throw clusterChanged("the earlier pages are from another history");
     if (error !== undefined) throw error;
     return result.value;

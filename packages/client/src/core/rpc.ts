@@ -5,6 +5,7 @@
 import {
   ClusterService,
   KVService,
+  MaintenanceService,
   newRangeRequest,
   type RangeRequest,
   type RangeResponse,
@@ -15,7 +16,7 @@ import type { HistoryTracker } from "./endpoints/history-tracker.ts";
 import { identityOf } from "./endpoints/identity.ts";
 import { ClientError, isRecoverable } from "./errors.ts";
 import type { Host, RpcMethod } from "./ports.ts";
-import { type Operation, pauseAfter, perform, type Task } from "./task.ts";
+import { attempt, type Operation, pauseAfter, perform, type Task } from "./task.ts";
 import type { WatchControl, WatchListener } from "./watch/watch.ts";
 
 export interface Rpc {
@@ -47,19 +48,32 @@ export const IDEMPOTENT: RequestOptions = { isIdempotent: true, isPartOfWrite: t
  */
 const MIN_RESTORE_MS = 250;
 
+export type RefreshOptions = {
+  readonly timeoutMs?: number | undefined;
+  /** The caller cares only about restores after this time. */
+  readonly sinceMs?: number;
+  /** The check is part of a serializable read, so it must work without a quorum as long as the ID is unchanged. */
+  readonly serializable?: boolean;
+};
+
 /**
  * Checks whether the cluster was restored, by asking a member for its history ID and updating `rpc.history`. Through a
  * proxy or `fetch`, this is the only way to notice a restore between two requests.
- * @param sinceMs the caller cares only about restores after this time.
  */
-export function* refreshHistory(rpc: Rpc, timeoutMs?: number, sinceMs: number = Number.NEGATIVE_INFINITY): Task<void> {
+export function* refreshHistory(rpc: Rpc, options: RefreshOptions = {}): Task<void> {
+  const { timeoutMs, sinceMs = Number.NEGATIVE_INFINITY, serializable } = options;
   const { host, history } = rpc;
   const { historyId } = history.current;
   const sentMs = host.now();
   if (historyId === 0n || sentMs - Math.max(sinceMs, history.confirmedAtMs) < MIN_RESTORE_MS) return;
+  const query = { history: { knownId: historyId } };
+  if (serializable) {
+    // A proxy forwards Status. Its response cannot tell a restore from an upgrade, so it only confirms a known ID.
+    const status = yield* attempt(rpc.call(MaintenanceService.status, query, { timeoutMs }));
+    if (status.error === undefined && history.confirm(status.value.historyId, sentMs)) return;
+  }
   // The request is linearizable so that a proxy forwards it to a member, and does not answer it itself.
-  const request = { linearizable: true, history: { knownId: historyId } };
-  const response = yield* perform(rpc.call(ClusterService.memberList, request, { timeoutMs }));
+  const response = yield* perform(rpc.call(ClusterService.memberList, { linearizable: true, ...query }, { timeoutMs }));
   history.learn(identityOf(response), sentMs);
 }
 

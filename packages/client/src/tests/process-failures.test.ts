@@ -113,6 +113,8 @@ forEachTarget("client/failures", (target) => {
     const stuck = direct.watch({ key: "cut", onStatus: (error) => (interruption = error ?? interruption) });
     const watches = times(3, () => db.watch({ key: "cut" }));
     await Promise.all([stuck, ...watches].map(({ ready }) => ready));
+    const keys = times(150, (i) => `before/${i}`);
+    await Promise.all(keys.map((key) => direct.put(key, "")));
     for (const [member, { relay }] of peers) member === lonely ? relay.lose("everything") : relay.block(id);
     let revision: number;
     try {
@@ -121,6 +123,11 @@ forEachTarget("client/failures", (target) => {
       await Promise.all(watches.map((watch) => assertComplete(watch, revision)));
       for (let i = 0; i < 3; i++) assert.equal((await db.get("cut"))?.modRevision, revision);
       assert.equal(await direct.get("cut", { serializable: true }), undefined);
+      // Each of these reads takes two requests.
+      const listed = await collect(direct.list({ prefix: "before/", serializable: true }));
+      assert.deepEqual(new Set(listed.map(({ key }) => key)), new Set(keys));
+      const entries = await direct.getMany(keys, { serializable: true });
+      assert.deepEqual(new Set(entries.map((entry) => entry?.key)), new Set(keys));
     } finally {
       for (const { relay } of peers.values()) relay.reset();
     }

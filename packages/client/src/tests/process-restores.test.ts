@@ -80,8 +80,8 @@ async function afterBackup(db: Client, { first, second }: Awaited<ReturnType<typ
   while ((await db.count({ prefix: "forgotten/" })) < 2);
   const leaders = db.election("forgotten").observe();
   await leaders.next();
-  const list = db.list({ prefix: "view/", pageSize: 1 });
-  await list.next();
+  const lists = [false, true].map((serializable) => db.list({ prefix: "view/", pageSize: 1, serializable }));
+  for (const list of lists) await list.next();
   const watch = db.watch({ prefix: "view/" });
   const revision = await watch.ready;
   let hasBegun = false;
@@ -101,7 +101,7 @@ async function afterBackup(db: Client, { first, second }: Awaited<ReturnType<typ
   await (await db.queue("queue").take(LONG)).ack();
   const consumer = later(db.queue("queue").take(LONG));
   const [session, view] = [await db.session(LONG), await db.view({ prefix: "view/" })];
-  return { ...locks, waiter, leaders, list, watch, history, consumer, session, view };
+  return { ...locks, waiter, leaders, lists, watch, history, consumer, session, view };
 }
 
 for (const { name, minor = "quorate", program, skip = false, copiesFiles = false, raises, via } of SETTINGS) {
@@ -159,7 +159,9 @@ for (const { name, minor = "quorate", program, skip = false, copiesFiles = false
 
     it("fails a read of past changes", () => failsWith("ClusterChanged", old.history).then());
 
-    it("fails a list between its pages", () => failsWith("ClusterChanged", collect(old.list)).then());
+    it("fails a list between its pages, also a serializable one", async () => {
+      for (const list of old.lists) await failsWith("ClusterChanged", collect(list));
+    });
 
     it("lists a view again, and keeps it up to date", async () => {
       await cluster.member.wait("the view is listed again", () => old.view.size === 3 || undefined);

@@ -98,6 +98,13 @@ export class HistoryTracker {
     return history;
   }
 
+  /** Records that a request sent at `sentMs` has found this history ID. Returns false if it is not the current one. */
+  confirm(historyId: bigint, sentMs: number): boolean {
+    const isCurrent = historyId !== 0n && historyId === this.#current.historyId;
+    if (isCurrent) this.#confirmedAtMs = Math.max(this.#confirmedAtMs, sentMs);
+    return isCurrent;
+  }
+
   /**
    * Checks whether the endpoints agree on their cluster ID and history ID. Call it whenever the list of endpoints, or
    * the state or IDs of an endpoint, have changed.
@@ -152,7 +159,7 @@ export class HistoryTracker {
     }
     this.#current.clusterId ||= identity.clusterId;
     this.#current.historyId ||= identity.historyId;
-    if (identity.historyId !== 0n) this.#confirmedAtMs = Math.max(this.#confirmedAtMs, sentMs);
+    this.confirm(identity.historyId, sentMs);
     return isChanged;
   }
 
