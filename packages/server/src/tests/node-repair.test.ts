@@ -201,6 +201,23 @@ describe("server/repair", () => {
     await assertHealthy();
   });
 
+  it("rebuilds an unusable file without any peer, once it is moved aside as the error advises", async () => {
+    const [damaged, ...others] = cluster.members;
+    await stop(...cluster.members);
+    const file = backendOf(damaged);
+    writeFileSync(file, "no database");
+    await assert.rejects(cluster.boot(damaged, IMPATIENT), {
+      message: /db\.lmdb cannot be used: [^;]*; the automatic .*; otherwise move that file aside.* --replace/,
+    });
+    rmSync(file);
+    await cluster.boot(damaged, IMPATIENT);
+    const read = () => damaged.client.call(KVService.range, get("k49", { serializable: true }));
+    assert.equal((await damaged.wait("it serves", async () => (await read()).response)).count, 1);
+    await stop(damaged);
+    await Promise.all([damaged, ...others].map((member) => cluster.boot(member)));
+    await assertHealthy();
+  });
+
   it("resumes a repair that was interrupted, backs off, and points at the disk", async () => {
     const [member] = await cluster.followers();
     await stop(member);

@@ -155,11 +155,8 @@ export function lmdbFailure(file: string, doing: string, error: unknown): Storag
 
 /** Returns the error for a backend file that cannot be trusted. */
 export function unusable(file: string, problem: string): StorageError {
-  return new StorageError(
-    "Corrupt",
-    `${file} cannot be used: ${problem}; move it aside if the write-ahead log still holds every write, else ${REMEDY}`,
-    { path: file },
-  );
+  const advice = `move that file aside, so that the next start tries to rebuild it, and if that start fails, ${REMEDY}`;
+  return new StorageError("Corrupt", `${file} cannot be used: ${problem}; ${advice}`, { path: file });
 }
 
 function openTables(options: OpenOptions, create: boolean): LmdbFile {
