@@ -434,3 +434,12 @@ it("diagnosis: chooses the leader of the highest term, unless that member denies
   assert.equal(leader(leaderless(1), follower(2, 1n)), undefined);
   assert.equal(leader(member(1, { term: 2 }), member(2, { isLeader: true, commitIndex: 9_001 })), "m2");
 });
+
+it("diagnosis: says that a join needs no help, at each of its stages", () => {
+  const advice = (observed) => diagnose(cluster(observed))[0].advice.map(({ text }) => text);
+  const waiting = { strayEndpoints: [{ endpoint: "http://h4:2379", error: "refused" }] };
+  assert.match(advice(waiting)[1], /already, wait/);
+  assert.match(advice(withThird({ ...leaderless(3), isLearner: true }))[0], /just joined, wait/);
+  assert.match(advice(withThird(member(3, {}, { isLearner: true })))[0], /--join it promotes itself/);
+  assert.doesNotMatch(advice(withThird(leaderless(3))).join(), /joined/);
+});

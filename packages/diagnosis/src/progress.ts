@@ -153,7 +153,7 @@ export function checkProgress(member: ObservedMember, cluster: Observations): Pr
       viewOf(member, leaderOf(cluster) ?? member)?.dialFailure === "name"
         ? "It cannot resolve the leader's host name. Check its /etc/resolv.conf and its name servers"
         : "Check the network and the peer certificates between it and the other members";
-    const advice = [{ text }];
+    const advice = member.isLearner ? [{ text: "If it has only just joined, wait" }, { text }] : [{ text }];
     return [{ code: "MemberCutOff", severity: "error", summary: `${label} has no contact with the leader`, advice }];
   }
   if (cluster.hasMemberList && member.name === "") {
@@ -178,7 +178,8 @@ function checkLag(member: ObservedMember, state: MemberState, cluster: Observati
   }
   if (!member.isLearner || member.isReplica === true || lag === undefined) return [];
   const summary = `${label} is a learner that has caught up; it does not vote`;
-  const advice = memberCommand(member, cluster, "promote", "Make it a voter");
+  const text = "With --join it promotes itself. Otherwise make it a voter";
+  const advice = memberCommand(member, cluster, "promote", text);
   return [{ code: "Learner", severity: "warning", summary, advice }];
 }
 

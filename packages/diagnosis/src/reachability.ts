@@ -277,6 +277,7 @@ export function checkStrayEndpoints({ strayEndpoints = [], members }: Observatio
   const size = members.length === 1 ? "one member" : `${members.length} members`;
   const advice = [
     { text: `The cluster has ${size}. If another belongs there, start it on an empty directory with --join ENDPOINTS` },
+    { text: "If you have done that already, wait. Its log says what it waits for" },
     {
       text: "If this is another address of a listed member, check that member. Otherwise remove it from the endpoints",
     },
