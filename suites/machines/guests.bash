@@ -161,6 +161,7 @@ has_no_jobs() { local keys; keys=$(quorate get --prefix jobs/ --keys-only --limi
 
 show_logs() {
   local name
+  test ! -e status.log || cat status.log
   for name in "${!PID[@]}"; do
     if [[ $name == guest* ]]; then remote "${name#guest}" "journalctl --lines 20 --quiet --exclude-identifier sshd-session | cut -c 1-400" || true; fi
   done
