@@ -170,7 +170,7 @@ export async function importEtcdBackend(
   const promoted = members.filter(({ id, isLearner }) => isLearner && voters.has(id));
   const confState = confStateOf(members, promoted);
   const metadata = newSnapshotMetadata({ index, term: applied.term || termAt(restored, index), confState });
-  logger.info("importing the backend of an etcd", { path, index });
+  logger.info("importing a backend in etcd's format", { path, index });
   const progress = new Progress({ isTerminal: false, write: (text) => logger.info(text.trimEnd()) });
   const { file, rows, sizeBytes } = await makeBackendOf(path, {
     dir,
@@ -181,7 +181,7 @@ export async function importEtcdBackend(
     onProgress: ({ readBytes, totalBytes }) => progress.report("importing", readBytes, totalBytes),
   });
   await replaceFile(importNoteOf(file), `${etcd.txid}`, 0o600);
-  logger.info("imported the backend of an etcd", { path, rows, "size-bytes": sizeBytes });
+  logger.info("imported a backend in etcd's format", { path, rows, "size-bytes": sizeBytes });
   return file;
 }
 

@@ -131,7 +131,7 @@ class RepairRun {
     const { finding, remedy } = splitRemedy(reason);
     const advice =
       cause === "damage"
-        ? `if other members are down, start them and then this one; otherwise ${remedy}`
+        ? `if other members are down, start them and then this one; if that is impossible or does not help, ${remedy}`
         : "the next start tries again, and --auto-repair=false uses the data as it is";
     return new StartError("BadData", `${finding}; the automatic repair failed: ${why}; ${advice}`);
   }

@@ -201,13 +201,13 @@ describe("server/repair", () => {
     await assertHealthy();
   });
 
-  it("rebuilds an unusable file without any peer, once it is moved aside as the error advises", async () => {
+  it("rebuilds an unusable file without any peer, once it is moved away as the error advises", async () => {
     const [damaged, ...others] = cluster.members;
     await stop(...cluster.members);
     const file = backendOf(damaged);
     writeFileSync(file, "no database");
     await assert.rejects(cluster.boot(damaged, IMPATIENT), {
-      message: /db\.lmdb cannot be used: [^;]*; the automatic .*; otherwise move that file aside.* --replace/,
+      message: /db\.lmdb cannot be used: [^;]*; the automatic .* move that file out of the data .* --replace/,
     });
     rmSync(file);
     await cluster.boot(damaged, IMPATIENT);

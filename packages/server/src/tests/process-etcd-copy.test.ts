@@ -16,7 +16,7 @@ import { findEtcdBackend, importEtcdBackend } from "../data-dir/node-etcd-data.t
 const LAST = "the last value";
 /** A busy member makes its first copy after a minute. */
 const BEFORE_BUSY_COPY_MS = 45_000;
-const IMPORTED = /imported the backend of an etcd/;
+const IMPORTED = /imported a backend in etcd's format/;
 
 async function serve(t, place, { mode = "inside", program, flags = [] } = {}) {
   const member = new LabMember(place, mode, program);

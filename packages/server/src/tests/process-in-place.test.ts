@@ -77,7 +77,7 @@ describe("server, in place of etcd", () => {
     await member.start(flags);
     await member.ready();
     await member.stop();
-    assert.doesNotMatch(member.log, /importing the backend of an etcd/);
+    assert.doesNotMatch(member.log, /importing a backend in etcd's format/);
   });
 
   it("refuses a directory that a newer etcd has upgraded", async () => {
@@ -113,7 +113,7 @@ describe("server, in place of etcd", () => {
           if (member === ours || turn === 0) await member.stop();
           else await member.kill();
         }
-        assert.match(ours.log, /imported the backend of an etcd/);
+        assert.match(ours.log, /imported a backend in etcd's format/);
       });
     }
   }

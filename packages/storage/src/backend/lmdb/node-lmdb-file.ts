@@ -155,7 +155,10 @@ export function lmdbFailure(file: string, doing: string, error: unknown): Storag
 
 /** Returns the error for a backend file that cannot be trusted. */
 export function unusable(file: string, problem: string): StorageError {
-  const advice = `move that file aside, so that the next start tries to rebuild it, and if that start fails, ${REMEDY}`;
+  // A file that is only renamed would be deleted with its folder after the rebuild.
+  const advice =
+    "move that file out of the data directory, so that the next start tries to rebuild it, " +
+    `and if that start fails, ${REMEDY}`;
   return new StorageError("Corrupt", `${file} cannot be used: ${problem}; ${advice}`, { path: file });
 }
 
