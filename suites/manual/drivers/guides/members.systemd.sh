@@ -11,7 +11,7 @@ quorate put kept yes
 check_replacement() {
   await serves "$1"
   await shows "No problems"
-  test "$(grep -cE 'leader|follower' status.log)" = 3
+  test "$(grep -cP '\t(leader|follower)\t' status.log)" = 3
   test "$(id_of_m3)" != "$old_id"
   test "$(quorate get kept --consistency s --endpoints "https://127.0.0.$1:2379")" = yes
 }
@@ -74,5 +74,5 @@ for name in m1 m2 m3; do
 done
 for n in 1 2 4; do await serves $n; done
 await shows "No problems"
-test "$(grep -cE 'leader|follower' status.log)" = 3
+test "$(grep -cP '\t(leader|follower)\t' status.log)" = 3
 test "$(quorate get kept)" = still
