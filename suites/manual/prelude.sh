@@ -4,7 +4,12 @@
 
 # A busy machine must not fail a command of the page.
 export ETCDCTL_COMMAND_TIMEOUT=30s ETCDCTL_DIAL_TIMEOUT=30s
-trap 'test $? = 0 || tail -n 12 ./*.log "$BLOCKS"/*.log 2> /dev/null | cut -c 1-400 || true; eval "${CLEAN_UP:-}"' EXIT
+# This writes to stderr, because the redirections of the failed command still apply.
+report_failure() {
+  echo "--- stopped at: ${AWAITED:-$1} (in ${FUNCNAME[*]:1})"
+  tail -n 12 ./*.log "$BLOCKS"/*.log 2> /dev/null | cut -c 1-400 || true
+}
+trap '{ test $? = 0 || report_failure "$BASH_COMMAND"; eval "${CLEAN_UP:-}"; } >&2' EXIT
 trap 'echo "the driver has timed out"; exit 124' TERM
 (sleep "${PAGE_SECONDS:-600}"; kill 0) &
 disown
@@ -63,7 +68,7 @@ in_checkout() {
 
 # --- Waiting and checking.
 
-await() { until "$@"; do sleep 0.3; done; }
+await() { local AWAITED=$*; until "$@"; do sleep 0.3; done; }
 # logs NAME TEXT succeeds if NAME.log has the text, and `shows TEXT` if `quorate status` prints it.
 logs() { grep -qsF -- "$2" "$1.log"; }
 shows() { quorate status > status.log 2>&1 || true; grep -F -- "$1" status.log; }

@@ -31,6 +31,8 @@ export type PageRun = {
 
 /** The pages use these ports: 2379 to 2381, and the same with a leading digit. */
 const PORTS = /\b[1-5]?23(?:79|80|81)\b/g;
+/** This many lines fit into the runner's summary of a failure. */
+const END_LINES = 15;
 
 export function isForShell({ language, name, runBy, isOutput }: CodeBlock): boolean {
   return runBy === undefined && !isOutput && (language === "sh" || language === "console" || name !== undefined);
@@ -55,12 +57,22 @@ export async function runPage(driver: Driver, tools: readonly string[] = []): Pr
     const { code, output } = await runShell(script, folder, etcdctl === undefined ? [] : [dirname(etcdctl)], variables);
     const ran = blocks.filter(({ line }) => existsSync(join(BLOCKS, `${line}.ran`)));
     const problems = ran.flatMap((block) => wrongOutput(block, output, BLOCKS).map((text) => `${driver.page}:${text}`));
-    if (code !== 0) problems.unshift(`the driver ${driver.name} exited with code ${code}`);
+    if (code !== 0) problems.unshift(`the driver ${driver.name} exited with code ${code}:\n${endOf(output)}`);
     return { ran: ran.map(({ line }) => line), problems, output };
   } finally {
     await s3?.stop();
     removeFolder(folder);
   }
+}
+
+/** Returns the last lines that a failed driver printed before the logs. They end with the command at which it stopped. */
+function endOf(output: string): string {
+  const lines = output.split("\n");
+  const stop = lines.findLastIndex((line) => line.includes("--- stopped at: "));
+  return lines
+    .slice(0, stop + 1 || undefined)
+    .slice(-END_LINES)
+    .join("\n");
 }
 
 /** Writes each block to the new `folder` as a script, with an index of their headings. */

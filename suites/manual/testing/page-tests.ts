@@ -15,7 +15,7 @@ function groupOf(page: string): Group {
 /** Returns the lines of the blocks that ran. */
 export async function expectToPass(driver: Driver): Promise<readonly number[]> {
   const { ran, problems, output } = await runPage(driver);
-  assert.deepEqual(problems, [], `${output.slice(-20_000)}\n${problems.join("\n")}`);
+  assert.deepEqual(problems, [], `${problems.join("\n")}\n\nThe output:\n${output.slice(-20_000)}`);
   assert.ok(ran.length > 0, "the driver runs a block");
   return ran;
 }
