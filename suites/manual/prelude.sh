@@ -72,6 +72,9 @@ await() { local AWAITED=$*; until "$@"; do sleep 0.3; done; }
 # logs NAME TEXT succeeds if NAME.log has the text, and `shows TEXT` if `quorate status` prints it.
 logs() { grep -qsF -- "$2" "$1.log"; }
 shows() { quorate status > status.log 2>&1 || true; grep -F -- "$1" status.log; }
+# is_healthy succeeds if `quorate status` finds no problem, except that this machine is slow. While other tests keep
+# the disk busy, each change causes that warning for two more minutes.
+is_healthy() { quorate status > status.log 2>&1 && ! grep -P '^Warning: (?!.* is slow: )' status.log; }
 
 # --- The members m1 to m4. USUAL has further flags for all of them.
 

@@ -113,5 +113,5 @@ deploy_cluster() {
   block "Enable auth"
   reinstall_members
   source ~/quorate-cluster/env.sh
-  await shows "No problems"
+  await is_healthy
 }
