@@ -111,13 +111,7 @@ run_line() {
 # --- Waiting and checking.
 
 # Polling takes time from the guests, so it is slow here.
-await() {
-  local limit=$((SECONDS + 400))
-  until "$@"; do
-    if ((SECONDS > limit)); then echo "timed out: $*"; return 1; fi
-    sleep 3
-  done
-}
+POLL_SECONDS=3
 # `not COMMAND` fails the driver if the command succeeds, which `! COMMAND` would not do.
 not() { if "$@"; then return 1; fi; }
 status_text() { quorate status --dial-timeout 5s --command-timeout 10s; }

@@ -6,12 +6,13 @@
 export ETCDCTL_COMMAND_TIMEOUT=30s ETCDCTL_DIAL_TIMEOUT=30s
 # This writes to stderr, because the redirections of the failed command still apply.
 report_failure() {
-  echo "--- stopped at: ${AWAITED:-$1} (in ${FUNCNAME[*]:1})"
+  echo "--- stopped at: $1 (in ${FUNCNAME[*]:1})"
   tail -n 12 ./*.log "$BLOCKS"/*.log 2> /dev/null | cut -c 1-400 || true
 }
 trap '{ test $? = 0 || report_failure "$BASH_COMMAND"; eval "${CLEAN_UP:-}"; } >&2' EXIT
 trap 'echo "the driver has timed out"; exit 124' TERM
-(sleep "${PAGE_SECONDS:-600}"; kill 0) &
+# This ends a command that hangs. The limit is generous, because a busy machine makes a driver many times slower.
+(sleep "${PAGE_SECONDS:-1200}"; kill 0) &
 disown
 
 # --- Running the page. A block is named by its heading, and by its position under that heading (default 1).
@@ -68,7 +69,14 @@ in_checkout() {
 
 # --- Waiting and checking.
 
-await() { local AWAITED=$*; until "$@"; do sleep 0.3; done; }
+# await COMMAND... repeats the command until it succeeds.
+await() {
+  local _limit=$((SECONDS + 400))
+  until "$@"; do
+    if ((SECONDS > _limit)); then echo "timed out: $*" >&2; return 1; fi
+    sleep "${POLL_SECONDS:-0.3}"
+  done
+}
 # logs NAME TEXT succeeds if NAME.log has the text, and `shows TEXT` if `quorate status` prints it.
 logs() { grep -qsF -- "$2" "$1.log"; }
 shows() { quorate status > status.log 2>&1 || true; grep -F -- "$1" status.log; }
