@@ -11,8 +11,7 @@ report_failure() {
 }
 trap '{ test $? = 0 || report_failure "$BASH_COMMAND"; eval "${CLEAN_UP:-}"; } >&2' EXIT
 trap 'echo "the driver has timed out"; exit 124' TERM
-# This ends a command that hangs. The limit is generous, because a busy machine makes a driver many times slower.
-(sleep "${PAGE_SECONDS:-1200}"; kill 0) &
+(sleep "${PAGE_SECONDS:-600}"; kill 0) &
 disown
 
 # --- Running the page. A block is named by its heading, and by its position under that heading (default 1).
@@ -80,9 +79,6 @@ await() {
 # logs NAME TEXT succeeds if NAME.log has the text, and `shows TEXT` if `quorate status` prints it.
 logs() { grep -qsF -- "$2" "$1.log"; }
 shows() { quorate status > status.log 2>&1 || true; grep -F -- "$1" status.log; }
-# is_healthy succeeds if `quorate status` finds no problem, except that this machine is slow. While other tests keep
-# the disk busy, each change causes that warning for two more minutes.
-is_healthy() { quorate status > status.log 2>&1 && ! grep -P '^Warning: (?!.* is slow: )' status.log; }
 
 # --- The members m1 to m4. USUAL has further flags for all of them.
 

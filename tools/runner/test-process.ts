@@ -14,7 +14,7 @@ import type { TestEvent, TestReport } from "./test-report.ts";
 import { divideTimes, type FileTimes } from "./test-times.ts";
 
 /** A test process may take this long before it counts as hung, on a machine without other work. */
-const TIMEOUT_MS = 720_000;
+const TIMEOUT_MS = 360_000;
 /** A process with this niceness gets a tenth of the time that a normal one gets, on a busy processor. */
 const LOW_NICENESS = 10;
 

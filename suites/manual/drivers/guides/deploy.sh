@@ -6,7 +6,6 @@ scrape() { curl --silent --fail --noproxy '*' --output metrics.txt "http://$1/me
 has_snapshot() { scrape "127.0.0.9:$METRICS" && grep -q '^quorate_backup_snapshot_age_seconds [0-9]' metrics.txt; }
 await has_snapshot
 quorate backup verify "$MACHINE/var/lib/quorate-backup"
-await shows "No problems"
 block "Check the cluster"
 block "Add an application"
 failing "Add an application" 2

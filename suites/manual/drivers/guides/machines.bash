@@ -113,5 +113,5 @@ deploy_cluster() {
   block "Enable auth"
   reinstall_members
   source ~/quorate-cluster/env.sh
-  await is_healthy
+  await shows "No problems"
 }

@@ -18,7 +18,7 @@ test "$(quorate get kept --consistency s --endpoints 127.0.0.1:22379)" = yes
 
 background m4 "Add a member"
 await logs m4 "ready to serve"
-await is_healthy
+await shows "No problems"
 grep -E '^m4.*(follower|leader)' status.log
 section "Remove a member"
 wait "${PID[m4]}" || true

@@ -10,7 +10,7 @@ quorate put kept yes
 # check_replacement N checks that m3 on machine N is one of three voters, and has a new ID and the data.
 check_replacement() {
   await serves "$1"
-  await is_healthy
+  await shows "No problems"
   test "$(grep -cP '\t(leader|follower)\t' status.log)" = 3
   test "$(id_of_m3)" != "$old_id"
   test "$(quorate get kept --consistency s --endpoints "https://127.0.0.$1:2379")" = yes
@@ -46,7 +46,7 @@ section "Change an address"
 reinstall m3
 systemctl restart quorate
 await serves 4
-await is_healthy
+await shows "No problems"
 test "$(id_of_m3)" = "$old_id"
 
 quorate put kept still
@@ -73,6 +73,6 @@ for name in m1 m2 m3; do
   systemctl start quorate
 done
 for n in 1 2 4; do await serves $n; done
-await is_healthy
+await shows "No problems"
 test "$(grep -cP '\t(leader|follower)\t' status.log)" = 3
 test "$(quorate get kept)" = still

@@ -10,7 +10,7 @@ export ETCDCTL_ENDPOINTS=127.0.0.1:2379,127.0.0.1:12379,127.0.0.1:22379
 start m1 --data-dir larger/m1
 start m2 --data-dir larger/m2
 start m3
-await is_healthy
+await shows "No problems"
 quorate put greeting hello
 
 fallocate --length "$(($(df --output=avail -B 1 data | tail -n 1) - 40000000))" data/ballast

@@ -8,5 +8,5 @@ start m3 --listen-peer-urls http://127.0.0.1:32380
 symptom shows "cannot connect to m3"
 logs status "the connection is refused"
 on m3 "$OUTAGE"
-await is_healthy
+await shows "No problems"
 serves
