@@ -207,7 +207,7 @@ describe("server/repair", () => {
     const file = backendOf(damaged);
     writeFileSync(file, "no database");
     await assert.rejects(cluster.boot(damaged, IMPATIENT), {
-      message: /db\.lmdb cannot be used: [^;]*; the automatic .* move that file out of the data .* --replace/,
+      message: /db\.lmdb cannot be used: [^;]*; the automatic .* not help, move that file out of the data .* --replace/,
     });
     rmSync(file);
     await cluster.boot(damaged, IMPATIENT);
