@@ -16,8 +16,8 @@ import { recoveryAdvice, recoveryOf } from "./recovery.ts";
 const WRONG_NAME = "Hostname/IP does not match certificate's altnames";
 
 /** Returns the advice if only m1 responds. The others fail with `errors`. */
-function adviceFor(errors, { peers = [], hasMemberList = true } = {}) {
-  const state = { commitIndex: 9, revision: 1, connected: [], health: newHealthReport({ peers }) };
+function adviceFor(errors, { peers = [], hasMemberList = true, repair } = {}) {
+  const state = { commitIndex: 9, revision: 1, connected: [], repair, health: newHealthReport({ peers }) };
   const all = [undefined, ...errors].map((error, i) => ({
     ...{ id: BigInt(i + 1), name: `m${i + 1}`, isLearner: false, error },
     state: error === undefined ? state : undefined,
@@ -58,6 +58,11 @@ describe("diagnosis/recovery", () => {
     assert.match(adviceFor(["refused", "refused"]), /are down \(m2, m3\).*--force-new-cluster/);
     assert.doesNotMatch(adviceFor([WRONG_NAME, WRONG_NAME]), /are down|--force-new-cluster/);
     assert.match(adviceFor([WRONG_NAME, "refused", "refused", "refused"]), /are down \(m3, m4, m5\).*Stop m1, m2,/);
+  });
+
+  it("advises a rebuild before a restore if the only survivor is repairing its data", () => {
+    const advice = adviceFor(["refused", "refused"], { repair: { isInProgress: true } });
+    assert.match(advice, /#rebuild-a-backend-without-a-peer.*restore a backup/);
   });
 
   it("believes a survivor that has seen a peer's certificate, even without a member list", () => {

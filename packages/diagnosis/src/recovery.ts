@@ -20,6 +20,12 @@ export type RecoveryReport = (Recovery | FromReplica) & {
 
 type Forced = Extract<RecoveryReport, { best: bigint }>;
 
+const REBUILD: Step = {
+  text:
+    "If the repair fails, the member's own files may still have all data. " +
+    "Try this before a restore: docs/guides/recover.md#rebuild-a-backend-without-a-peer",
+};
+
 export function recoveryOf(cluster: Observations): RecoveryReport {
   const { members, raft, hasMemberList, isOneHistory } = cluster;
   const facts = [...raft.values()];
@@ -79,7 +85,8 @@ export function recoveryAdvice(report: RecoveryReport, cluster: Observations): S
     }
     case "restore": {
       const text = "Only if a majority is lost for good, restore a backup: no member that responds has sound data";
-      return [start, ...others, { text }];
+      const rebuild = report.survivors.some(({ data }) => data === "repairing") ? [REBUILD] : [];
+      return [start, ...others, ...rebuild, { text }];
     }
     case "force-new-cluster":
       return [start, ...others, ...choiceOf(report, cluster), ...stepsOf(report, cluster)];
